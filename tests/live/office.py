@@ -1,7 +1,7 @@
 """A cluster, its administrator's terminal with a bare clone, and a desk with a fresh Debian 13.
 
 Kubelet, containerd, the agent's service and the owner's program run on the desk. These things are not as a
-user has them:
+user has them; `gnome_office.py` has no need of the second and the third:
 
 * The desk is a container of systemd-nspawn. The kernel announces no programs there, so the agent polls.
 * The kubelet is no service, and has its own mounts. The desk gets a copy of its kubeconfig, where kubeadm
@@ -16,6 +16,7 @@ import contextlib
 import json
 import os
 import shutil
+import signal
 import subprocess
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime, timedelta
@@ -25,11 +26,14 @@ from typing import Any
 import attrs
 
 from fivespot.core.names import CLOSED_TAINT, LENT_SINCE
+from tests.docs import pages, sections
 from tests.live import product
 from tests.live.product import Process
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.waiting import wait_until
 from tests.support.desktop import Desktop
+from tests.support.gobuild.programs import skip_or_fail
+from tests.support.kubeadm.cluster import KubeadmCluster
 from tests.support.node.node import Node
 from tests.support.nodeagent.systemd_host import SystemdHost
 from tests.support.shipped import copy_sources
@@ -38,19 +42,26 @@ NAME = "desk-7"
 _REAPER = "/usr/games/reaper"
 _GAME = (_REAPER, "-c", "sleep infinity; :", "SteamLaunch", "AppId=440", "--", "game")
 """A shell, with the name and the arguments of the parent that Steam gives each game."""
+_INSTALL = pages.commands((product.ROOT / "README.md").read_text())[0]
+README = [_INSTALL, *sections.commands("../README.md", "Lend one host")]
 Object = dict[str, Any]
+Plane = ControlPlane | KubeadmCluster
 
 
 @attrs.frozen
 class Office:
-    """`folder` has the folders `clone`, in which commands are typed, and `work`, that of the claim `work`."""
+    """`folder` has the folders `clone`, in which commands are typed, and `work`, that of the claim `work`.
 
-    plane: ControlPlane
+    `node` is None if the kubelet is a service of the desk. `inside` is the prefix of each typed command.
+    """
+
+    plane: Plane
     desktop: Desktop
-    node: Node
+    node: Node | None
     folder: Path
     environment: dict[str, str]
     watch: Process
+    inside: tuple[str, ...] = ()
 
     @property
     def host(self) -> SystemdHost:
@@ -62,7 +73,7 @@ class Office:
 
     def type(self, command: str) -> subprocess.CompletedProcess[str]:
         """Type a command into the administrator's shell."""
-        shell = ("bash", "-o", "pipefail", "-c", command)
+        shell = (*self.inside, "bash", "-o", "pipefail", "-c", command)
         done = subprocess.run(
             shell,
             cwd=self.folder / "clone",
@@ -78,9 +89,24 @@ class Office:
     def keep_running(self, command: str) -> Process:
         """Type a command into a second shell."""
         variables = (f"{key}={value}" for key, value in self.environment.items())
-        process = Process(("env", "-i", *variables, "bash", "-c", f"exec {command}"), self.folder / "run.log")
+        shell = (*self.inside, "env", "-i", *variables, "bash", "-c", f"exec {command}")
+        process = Process(shell, self.folder / "run.log")
         process.start()
         return process
+
+    @contextlib.contextmanager
+    def controller(self, command: str) -> Iterator[None]:
+        """Run the controller during the block, and end it with Ctrl-C."""
+        controller = self.keep_running(command)
+        assert controller.popen is not None
+        try:
+            yield
+            assert controller.popen.poll() is None
+            controller.popen.send_signal(signal.SIGINT)
+            assert controller.popen.wait(timeout=240) == 0
+        finally:
+            controller.stop()
+            print(controller.log.read_text())
 
     def agent_says(self, text: str) -> None:
         """Ask the agent until it answers so. It reads its Node for that, and delivers what has matched."""
@@ -122,8 +148,10 @@ class Office:
         return self.host.run("pgrep", "--oldest", "--full", "state=/work/sums", check=False)
 
     def set_schedule(self, *, night: bool) -> None:
-        now = datetime.now(UTC)
-        opens = now + timedelta(hours=-1 if night else 2)
+        self.set_window(datetime.now(UTC) + timedelta(hours=-1 if night else 2))
+
+    def set_window(self, opens: datetime) -> None:
+        """Give the schedule one window of eight hours. The seconds of its start are cut off."""
         spec = product.schedule("default", opens, opens + timedelta(hours=8))["spec"] | {"timezone": "UTC"}
         (schedule,) = self.plane.kubectl("get", "timebasedspotschedules", "-o", "name").split()
         self.plane.kubectl("patch", schedule, "--type=merge", "-p", json.dumps({"spec": spec}))
@@ -168,16 +196,47 @@ def is_closed(node: Object) -> bool:
     return not is_open(node) and LENT_SINCE not in annotations(node)
 
 
-def prepare_desk(host: SystemdHost, node: Node) -> None:
-    """Give the desk its owner, the owner's program, and what a join leaves there."""
+@contextlib.contextmanager
+def open_office(
+    plane: Plane,
+    desktop: Desktop,
+    node: Node | None,
+    kubectl: Path,
+    folder: Path,
+    inside: tuple[str, ...] = (),
+) -> Iterator[Office]:
+    """Add the terminal to a cluster and its desk, and watch the Node. `kubectl` is that program's folder."""
+    if not Path("/usr/bin/pipx").exists():
+        skip_or_fail("no pipx on this machine: install the distribution's package pipx")
+    environment = prepare_terminal(folder, plane, kubectl, desktop.host)
+    watching = (*inside, "kubectl", "get", "--raw", "/api/v1/nodes?watch=true&timeoutSeconds=3600")
+    watch = Process(watching, folder / "nodes.log", environment)
+    office = Office(plane, desktop, node, folder, environment, watch, inside)
+    try:
+        office.watch_nodes()
+        office.work.mkdir()
+        yield office
+    finally:
+        watch.stop()
+        # pytest shows this after a failure.
+        print(desktop.host.run("journalctl", "--unit=5spot-*", check=False))
+        print(plane.kubectl("get", "sm,nodes,jobs,pods", "-o", "yaml", check=False))
+
+
+def add_owner(host: SystemdHost) -> None:
     host.run("useradd", "--create-home", "owner")
     (host.root / "etc/sudoers.d/owner").write_text("owner ALL=(ALL) NOPASSWD: ALL\n")
+
+
+def prepare_desk(host: SystemdHost, node: Node) -> None:
+    """Give the desk its owner, the owner's program, and what a join leaves there."""
+    add_owner(host)
     host.run("install", "-D", "/usr/bin/dash", _REAPER)
     (host.root / "etc/kubernetes").mkdir()
     shutil.copy(node.kubeconfig, host.root / "etc/kubernetes/kubelet.conf")
 
 
-def prepare_terminal(folder: Path, plane: ControlPlane, kubectl: Path, host: SystemdHost) -> dict[str, str]:
+def prepare_terminal(folder: Path, plane: Plane, kubectl: Path, host: SystemdHost) -> dict[str, str]:
     """Make `clone` in the folder, and return the environment of a shell that has nothing of this checkout."""
     copy_sources(folder / "clone")
     (programs := folder / "bin").mkdir()

@@ -11,7 +11,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import signal
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -22,26 +21,24 @@ from fivespot._version import VERSION
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.api import reasons
 from fivespot.core.names import AGENT_HEARTBEAT, CLOSED_TAINT, CORDONED_BY, HAS_PODS, RECLAIM_REQUESTED
-from tests.docs import pages, sections
-from tests.live import product
+from tests.docs import sections
 from tests.live.office import (
     NAME,
+    README,
     Object,
     Office,
     annotations,
     is_closed,
     is_open,
+    open_office,
     prepare_desk,
-    prepare_terminal,
     until,
 )
-from tests.live.product import Process
 from tests.live.test_jobs import STEP, STEPS, from_page
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.errors import KubectlFailed
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.desktop import SLEEP_LOCK, Desktop
-from tests.support.gobuild.programs import skip_or_fail
 from tests.support.node.binaries import NodePrograms
 from tests.support.node.node import Node
 from tests.support.node.pods import pod
@@ -51,8 +48,6 @@ from tests.support.nodeagent.systemd_host import SystemdHost
 # Run these tests one after the other, because `test_node.py` compares the state of the whole machine.
 pytestmark = pytest.mark.xdist_group("node")
 
-_INSTALL = pages.commands((product.ROOT / "README.md").read_text())[0]
-README = [_INSTALL, *sections.commands("../README.md", "Lend one host")]
 _OUTAGE = 30
 
 
@@ -66,8 +61,6 @@ def office(
     tmp_path: Path,
 ) -> Iterator[Office]:
     """What the README assumes: a cluster with an ordinary Node, and a shell with pipx and kubectl."""
-    if not Path("/usr/bin/pipx").exists():
-        skip_or_fail("no pipx on this machine: install the distribution's package pipx")
     with (
         start_control_plane(controllers=("*", *DEFAULT_CONTROLLERS)) as plane,
         Scheduler(plane, node_programs),
@@ -82,19 +75,8 @@ def office(
     ):
         prepare_desk(host, node)
         plane.kubectl("wait", "--for=condition=Ready", "node", NAME, "--timeout=300s")
-        environment = prepare_terminal(tmp_path, plane, control_plane_programs, host)
-        watching = ("kubectl", "get", "--raw", "/api/v1/nodes?watch=true&timeoutSeconds=3600")
-        watch = Process(watching, tmp_path / "nodes.log", environment)
-        found = Office(plane, Desktop(host), node, tmp_path, environment, watch)
-        try:
-            found.watch_nodes()
-            found.work.mkdir()
+        with open_office(plane, Desktop(host), node, control_plane_programs, tmp_path) as found:
             yield found
-        finally:
-            watch.stop()
-            # pytest shows this after a failure.
-            print(host.run("journalctl", "--unit=5spot-*", check=False))
-            print(plane.kubectl("get", "sm,nodes,jobs,pods", "-o", "yaml", check=False))
 
 
 @contextlib.contextmanager
@@ -110,16 +92,8 @@ def trial(office: Office) -> Iterator[None]:
         office.type(command)
     office.change(reclaim={"awayFor": "10s"})
     office.set_schedule(night=False)
-    controller = office.keep_running(run)
-    assert controller.popen is not None
-    try:
+    with office.controller(run):
         yield
-        assert controller.popen.poll() is None
-        controller.popen.send_signal(signal.SIGINT)
-        assert controller.popen.wait(timeout=240) == 0
-    finally:
-        controller.stop()
-        print(controller.log.read_text())
 
 
 def submit_job(office: Office) -> None:
