@@ -4,6 +4,7 @@ These things are not as on a user's desk:
 
 * The screen is Xvfb, so the session has the type x11. The seat has no virtual terminals. xdotool types.
 * A suspend is a stand-in: a unit that notes the time, and ends after two seconds. No process is frozen.
+* The machine may have no hardware clock. `alarm_clock.c` lets systemd start a timer with WakeSystem anyway.
 * GNOME has no idle suspend in a container. `gnome.is_vm=0` in the host's /proc/cmdline turns it on.
 """
 
@@ -77,7 +78,9 @@ def prepare(root: Path) -> list[str]:
     subprocess.run(["systemctl", "--quiet", f"--root={root}", "mask", "console-getty", *sleeps], check=True)
     # The owner does not exist yet. `Gnome` starts the display manager.
     subprocess.run(["systemctl", "--quiet", f"--root={root}", "set-default", "multi-user.target"], check=True)
-    return [*_NSPAWN_OPTIONS, f"--bind={root}/etc/desk/power:/sys/power"]
+    source, library = Path(__file__).with_name("alarm_clock.c"), "etc/desk/alarm_clock.so"
+    subprocess.run(["gcc", "-shared", "-fPIC", "-o", root / library, source], check=True)
+    return [*_NSPAWN_OPTIONS, f"--bind={root}/etc/desk/power:/sys/power", f"--setenv=LD_PRELOAD=/{library}"]
 
 
 class Gnome(Desktop):
