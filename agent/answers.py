@@ -116,6 +116,7 @@ class Answers:
             away=away,
             sleep=self._sleep_lock.state,
             alarm=self._alarm.armed,
+            alarm_problem=self._alarm.problem,
         )
 
 

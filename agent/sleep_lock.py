@@ -1,5 +1,6 @@
 """Holds logind's sleep lock for `spec.reclaim.keepAwake` and `wakeUp`, in a thread of its own."""
 
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from datetime import UTC, datetime
 from threading import Event, Thread
@@ -31,9 +32,16 @@ class SleepLock:
     Args:
         status: gets the changes, and the problem.
         presence: says whether the owner is there.
+        supplies: reads the power supplies.
     """
 
-    def __init__(self, status: Status, presence: OwnerPresence) -> None:
+    def __init__(
+        self,
+        status: Status,
+        presence: OwnerPresence,
+        supplies: Callable[[], Iterable[Mapping[str, str]]] = power_supplies,
+    ) -> None:
+        self._supplies = supplies
         self._status = status
         self._presence = presence
         self._node: NodeState | None = None
@@ -68,21 +76,22 @@ class SleepLock:
     def _run(self) -> None:
         while True:
             self._wake.clear()
-            self._check(self._node, datetime.now(UTC))
+            self.check(self._node, datetime.now(UTC))
             if self._is_asked or self._owed_since is not None:
                 self._wake.wait(_CHECK)
             else:
                 self._wake.wait()
                 self._checked = datetime.now(UTC)
 
-    def _check(self, node: NodeState | None, now: datetime) -> None:
+    def check(self, node: NodeState | None, now: datetime) -> None:
+        """Take or end the lock, and settle an owed sleep. The thread calls this."""
         wanted = sleep.wanted_sleep(node, now, owner_there=bool(self._presence.now()[0]))
         kept_awake = self._lock is not None or was_woken(node, self._checked, now)
         self._checked, lid, needed = now, Lid.OPEN, None
         # By day, neither logind nor the battery is asked.
         if wanted in LOCK_REASONS or kept_awake or self._owed_since is not None:
             lid = _lid()
-            needed = sleep.needed_sleep(lid, on_battery=is_on_battery(power_supplies()))
+            needed = sleep.needed_sleep(lid, on_battery=is_on_battery(self._supplies()))
         self._enter((needed or wanted) if wanted in LOCK_REASONS else wanted)
         self._owed_since = sleep.owed_since(self._owed_since, needed, now, kept_awake=kept_awake)
         if sleep.is_due(self._owed_since, lid, now):

@@ -70,7 +70,9 @@ def _start(bus: DBusConnection, at: datetime) -> None:
         timer,
         [(_SERVICE, service)],
     )
-    _await(lambda: _state(bus, TIMER) == "active", "has not started")
+    _await(lambda: _state(bus, TIMER) not in {"inactive", "activating"}, "has not started")
+    if _state(bus, TIMER) != "active":
+        raise BusError(f"systemd cannot start {TIMER}; without a hardware clock, the host cannot wake itself")
 
 
 def _state(bus: DBusConnection, name: str) -> str:

@@ -269,7 +269,7 @@ AGENT_OUTDATED: Final = _reason("AgentOutdated", _FAULT,
     "on the host, `5spot-agent status` says where the list is from; update or delete an own `reclaim.toml`, "
     "and run `5spot-agent install`; with a DaemonSet, read the log of its pod")
 AGENT_WITHOUT_LOGIND: Final = _reason("AgentWithoutLogind", _FAULT,
-    "the node agent cannot reach logind, or gets no sleep lock or timer; the message names the field",
+    "the node agent cannot reach logind, or gets no sleep lock from it; the message names the field",
     "on the host, run `systemctl status dbus systemd-logind` and `5spot-agent check`")
 
 # `doctor` repeats the dry run, and fails if its own result keeps the machine from joining.

@@ -9,7 +9,6 @@ from typing import Final
 import attrs
 
 _LOGIND: Final = "on the host, run: systemctl status dbus systemd-logind"
-_NOT_ROOT: Final = "the agent of deploy/node-agent-pod is not root, so use deploy/node-agent"
 
 
 @attrs.frozen(kw_only=True, cache_hash=True)
@@ -21,12 +20,14 @@ class Duty:
         word: in the heartbeat. `no-` in front says that the agent has tried and failed. An agent that
             ignores the field writes neither.
         failure, remedy: what such an agent cannot do, and what a person can do then.
+        essential: whether such an agent is not ready. Otherwise its failure harms no owner and no pod.
     """
 
     field: str
     word: str
     failure: str = ""
     remedy: str = ""
+    essential: bool = True
 
     @property
     def path(self) -> str:
@@ -77,13 +78,14 @@ KEEP_AWAKE: Final = Duty(
     field="keepAwake",
     word="keep-awake",
     failure="gets no sleep lock from logind",
-    remedy=f"{_NOT_ROOT}; else, {_LOGIND}",
+    remedy=f"the agent of deploy/node-agent-pod is not root, so use deploy/node-agent; else, {_LOGIND}",
 )
 WAKE_UP: Final = Duty(
     field="wakeUp",
     word="wake-up",
     failure="gets no timer from systemd",
-    remedy=f"{_NOT_ROOT}; else, read the agent's log",
+    remedy="the host may lack a hardware clock; run `5spot-agent check` there",
+    essential=False,
 )
 
 AGENT_FIELDS: Final = " or ".join(("killIfCommands", *(f"reclaim.{it.field}" for it in TRIGGERS)))

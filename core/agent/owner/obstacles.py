@@ -160,7 +160,7 @@ def _of_sleep(desk: Desk) -> Iterator[str]:
         yield f"the host is not kept awake now, because {why}"
     if node.wake_at is not None and not desk.has_alarm_clock:
         yield f"the kernel has no alarm clock in /sys/class/rtc, so {WAKE_UP.path} cannot end a suspend"
-    if not desk.has_timer:
+    elif not desk.has_timer:
         yield f"systemd has no timer for {WAKE_UP.path}; check that the agent runs, and read its log"
 
 

@@ -50,6 +50,7 @@ class Loan:
         signs, away: why the owner counts as there, and for how many seconds the owner has been away.
         sleep: the state of the sleep lock.
         alarm: when the timer of `wakeUp` ends a sleep; None without a timer.
+        alarm_problem: why there is none.
     """
 
     name: str
@@ -68,6 +69,7 @@ class Loan:
     away: float = 0.0
     sleep: Sleep = Sleep.ALLOWED
     alarm: datetime | None = None
+    alarm_problem: str = ""
 
     @property
     def is_closed(self) -> bool:
@@ -145,6 +147,8 @@ def status_lines(
         yield loan.sleep.value
     if loan.alarm is not None:
         yield f"If it sleeps, it wakes itself on {_shown(loan.alarm, zone)} for the next loan."
+    elif loan.alarm_problem and loan.node is not None and loan.node.wake_at is not None:
+        yield f"If it sleeps, it misses the next loan: {one_line(loan.alarm_problem)}."
 
 
 def lent_line(loan: Loan) -> str:

@@ -110,7 +110,7 @@ def _by_heartbeat(
         problem = ConditionState("False", reasons.AGENT_OUTDATED, text)
         outdated = _after_start(context, before, starting, problem)
         return Readiness(outdated.condition, min(filter(None, (outdated.until, until)), default=None))
-    if failed := [duty for duty in duties_on(spec, node) if not beat.confirms(duty)]:
+    if failed := [duty for duty in duties_on(spec, node) if duty.essential and not beat.confirms(duty)]:
         text = messages.agent_fails(node.name, failed[0])
         return Readiness(ConditionState("False", reasons.AGENT_WITHOUT_LOGIND, text), until)
     if beat.answer is Answer.LOCK_UNREPORTED and not context.keeps_host:
@@ -157,6 +157,8 @@ def _watching(
     if spec.reclaim and spec.reclaim.owner_first and not beat.owner_first:
         text = messages.owner_not_first(node.name, spec)
         first = ConditionState("False", reasons.OWNER_NOT_FIRST, text)
+    failures = [messages.agent_fails(node.name, it) for it in duties_on(spec, node) if it in beat.failed]
+    text = "; ".join((text, *failures))
     return Readiness(ConditionState("True", reasons.AGENT_WATCHING, text), until, first)
 
 

@@ -169,13 +169,13 @@ def test_explain_repeats_what_the_controller_saw(server: FakeApi, tmp_path: Path
 
 
 def test_explain_of_a_manifest_opens_no_node(tmp_path: Path) -> None:
-    path = written(tmp_path, builders.manual(), desk("new", onUnlock=True, keepAwake=True))
+    path = written(tmp_path, builders.manual(), desk("new", onUnlock=True, keepAwake=True, wakeUp=True))
     found = json.loads(run("explain", "new", path, "-o", "json").out)
-    assert (found["awayFor"], found["keepAwake"], found["onUnlock"]) == ("10m", True, True)
+    assert (found["awayFor"], found["keepAwake"], found["onUnlock"], found["wakeUp"]) == ("10m", *[True] * 3)
     assert found["why"].endswith("if the owner is away")
     assert found["waiting"].startswith("waiting for the node agent")
     out = run("explain", "new", path).out
-    assert all(one_line(out, said) for said in ("an unlock or a login", "awayFor:", "keepAwake:"))
+    assert all(one_line(out, said) for said in ("an unlock or a login", "awayFor:", "keepAwake:", "wakeUp:"))
 
 
 @pytest.mark.quick(0)

@@ -12,7 +12,7 @@ from fivespot.core.agent.owner.delivery import Match, was_lent
 from fivespot.core.agent.owner.keeping import keep_patch
 from fivespot.core.agent.owner.presence import Presence, Sign
 from fivespot.core.names import AGENT_HEARTBEAT
-from fivespot.core.protocol.duties import KEEP_AWAKE
+from fivespot.core.protocol.duties import KEEP_AWAKE, WAKE_UP
 from fivespot.core.protocol.heartbeat import RENEW_AFTER, Heartbeat, of_duty
 from fivespot.core.protocol.request import KEEP_REASON, request_annotations
 from tests.support.site.plain_node import PROGRAM, PlainNode
@@ -108,6 +108,7 @@ class Desk:
         if not self.old:
             beat |= self._presence.answer(now, node, at)
             beat |= of_duty(KEEP_AWAKE) if node.awake_until is not None else Heartbeat()
+            beat |= of_duty(WAKE_UP) if node.wake_at is not None else Heartbeat()
         if beat == node.heartbeat and now < self._renew_at:
             return False
         self._renew_at, self.vouched = now + RENEW_AFTER, node.lent_since if beat.is_away else None

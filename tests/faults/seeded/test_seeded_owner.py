@@ -51,6 +51,7 @@ class Evening:
         self.told: list[str] = []
         self.reclaim = {"awayFor": self.chance.choice(_AWAY_FOR), "keepAwake": self.chance.random() < 0.5}
         self.reclaim["requireAgent"] = self.chance.random() < 0.2
+        self.reclaim["wakeUp"] = self.reclaim["keepAwake"]
         night.add(DESK, killIfCommands=[PROGRAM], reclaim=self.reclaim)
 
     async def happens(self, *events: Callable[[Evening], object]) -> None:
@@ -116,7 +117,8 @@ def away_for_is_edited(it: Evening) -> None:
 
 
 def keep_awake_is_edited(it: Evening) -> None:
-    it.edit_reclaim(keepAwake=not it.reclaim["keepAwake"])
+    awake = not it.reclaim["keepAwake"]
+    it.edit_reclaim(keepAwake=awake, wakeUp=awake)
 
 
 def operator_requests(it: Evening) -> None:

@@ -7,6 +7,7 @@ from base64 import b64encode
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
+from datetime import datetime
 from typing import Any, TypeVar
 
 from fivespot.adapters.apiserver.store import Revision
@@ -15,6 +16,7 @@ from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.adapters.telemetry.metrics import Metrics
+from fivespot.core.instant import format_instant
 from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api
@@ -73,12 +75,13 @@ class Site:
         self.news.set()
         asyncio.get_running_loop().call_soon(self.others.notice, change)
 
-    def schedule(self, *, active: bool, name: str = "nights") -> None:
-        """Set the answer that the schedule publishes."""
+    def schedule(self, *, active: bool, name: str = "nights", until: datetime | None = None) -> None:
+        """Set the answer that the schedule publishes, and its announced end."""
         store, key = self.management.world.store, (NAMESPACE, name)
         found = store.get(SCHEDULES, key)
         assert found is not None
         status = {"active": active, "observedGeneration": found["metadata"]["generation"]}
+        status |= {"nextTransitionTime": format_instant(until)} if until else {}
         store.put(SCHEDULES, key, {**found, "status": status})
 
     def add_machine(self, name: str = DESK, *, host: str = "", **spec: Any) -> None:

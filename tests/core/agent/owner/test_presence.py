@@ -83,6 +83,23 @@ def test_only_locked_or_ended_desktops_are_no_sign() -> None:
     assert sign_of([attrs.evolve(DESKTOP, started=2).after(locked)]) is Sign.LOCK_UNREPORTED
 
 
+def test_local_session_counts_only_with_its_seat(subtests: pytest.Subtests) -> None:
+    behind, console = attrs.evolve(DESKTOP, active=False), attrs.evolve(DESKTOP, type="tty")
+    greeter = attrs.evolve(DESKTOP, role="greeter")
+    for name, sessions, sign in (
+        ("behind a greeter", [behind, greeter], None),
+        ("behind a locked desktop", [behind, attrs.evolve(DESKTOP, locked=True)], None),
+        ("behind a console", [behind, console], Sign.CONSOLE),
+        ("greeter of another seat", [behind, attrs.evolve(greeter, seat="seat1")], Sign.UNKNOWN),
+        ("nothing has the seat", [behind], Sign.UNKNOWN),
+        ("remote", [attrs.evolve(behind, remote=True), greeter], Sign.LOCK_UNREPORTED),
+        ("without a seat", [attrs.evolve(behind, seat=""), greeter], Sign.LOCK_UNREPORTED),
+        ("console in the background", [attrs.evolve(console, active=False)], None),
+    ):
+        with subtests.test(name):
+            assert sign_of(sessions) is sign
+
+
 @pytest.mark.parametrize(
     "other",
     [

@@ -1,5 +1,7 @@
 """Which changes of a session request the machine back, and how `on_unlock` reaches an agent."""
 
+import math
+
 import attrs
 import pytest
 
@@ -7,11 +9,13 @@ from fivespot.core.agent.config.commands import config_from, origins, render
 from fivespot.core.agent.config.config_map import data_for, text_in
 from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.config.file import AgentConfig, InvalidConfig, parse
-from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK, Session, request_reason
+from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK, Session, lock_has_lasted, request_reason
 from fivespot.core.protocol.duties import TRIGGERS
 
 OPEN = Session(started=1, type="wayland", role="user")
 LOCKED = attrs.evolve(OPEN, locked=True)
+BEHIND = attrs.evolve(OPEN, seat="seat0")
+IN_FRONT = attrs.evolve(BEHIND, active=True)
 
 
 def test_only_a_login_or_an_unlock_is_a_reason(subtests: pytest.Subtests) -> None:
@@ -26,10 +30,17 @@ def test_only_a_login_or_an_unlock_is_a_reason(subtests: pytest.Subtests) -> Non
         ("lock", OPEN, LOCKED, True, ""),
         ("announced again", OPEN, OPEN, True, ""),
         ("ssh", None, attrs.evolve(OPEN, type="tty"), True, ""),
+        ("text console", None, attrs.evolve(IN_FRONT, type="tty"), True, ""),
+        ("back from the greeter", BEHIND, IN_FRONT, True, UNLOCK),
+        ("back, but locked", BEHIND, attrs.evolve(IN_FRONT, locked=True), True, ""),
         ("lock screen", None, attrs.evolve(OPEN, role="lock-screen"), True, ""),
     ):
         with subtests.test(name):
             assert request_reason(before, after, announced=announced) == reason
+
+
+def test_lock_outlasts_only_a_short_outage() -> None:
+    assert [lock_has_lasted(seconds) for seconds in (0.5, 60, math.inf)] == [True, False, False]
 
 
 @pytest.mark.parametrize("entries", [[], ["java"], ["exact:code"], ["x\non_unlock = true\ny"]])

@@ -1,0 +1,41 @@
+"""When the cluster asks for the sleep lock, and for the timer that wakes the host."""
+
+from datetime import timedelta
+
+import attrs
+import pytest
+
+from fivespot.core.agent.owner.sleep import Sleep, wanted_sleep
+from fivespot.core.agent.owner.waking import next_alarm
+from fivespot.core.api.duration import Duration
+from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
+
+MINUTE = timedelta(minutes=1)
+LENT = attrs.evolve(CLOSED, closed=False, lent_since="x")
+WANTED = attrs.evolve(CLOSED, wake_at=NOW, away_for=Duration.parse("5m"))
+
+
+def test_lock_is_only_for_a_loan_or_the_wait_for_it(subtests: pytest.Subtests) -> None:
+    awake = attrs.evolve(LENT, awake_until=NOW)
+    for name, node, minutes, state in (
+        ("no Node", None, 0, Sleep.ALLOWED),
+        ("not asked for", LENT, 0, Sleep.ALLOWED),
+        ("waiting without wakeUp", ASKED, 0, Sleep.ALLOWED),
+        ("lent", awake, -1, Sleep.BLOCKED),
+        ("no controller", awake, 0, Sleep.EXPIRED),
+        ("label on a closed Node", attrs.evolve(awake, closed=True), -1, Sleep.ALLOWED),
+        ("by day", WANTED, -8, Sleep.ALLOWED),
+        ("woken", WANTED, -7, Sleep.AWAITS_LOAN),
+        ("lent, before the label", attrs.evolve(LENT, wake_at=NOW), 0, Sleep.AWAITS_LOAN),
+        ("no word of the controller", WANTED, 10, Sleep.ALLOWED),
+        ("the owner has left late", attrs.evolve(ASKED, wake_at=NOW), 200, Sleep.AWAITS_LOAN),
+        ("the window is over", attrs.evolve(ASKED, wake_at=NOW), 720, Sleep.ALLOWED),
+    ):
+        with subtests.test(name):
+            assert wanted_sleep(node, NOW + minutes * MINUTE, owner_there=False) is state
+
+
+def test_timer_leaves_time_for_the_absence_and_does_not_repeat() -> None:
+    found = [next_alarm(WANTED, NOW + minutes * MINUTE) for minutes in (-90, -7, 0)]
+    assert found == [NOW - 7 * MINUTE, NOW, None]
+    assert next_alarm(attrs.evolve(WANTED, wake_at=None), NOW - 90 * MINUTE) is None

@@ -1,0 +1,105 @@
+"""`wakeUp` with the whole controller: from when the Node says that it is wanted. The test plays the agent."""
+
+from datetime import datetime, timedelta
+
+import pytest
+
+from fivespot.core import names
+from fivespot.core.agent.node import node_state
+from fivespot.core.instant import format_instant, instant_or_none
+from fivespot.core.protocol.duties import KEEP_AWAKE, WAKE_UP
+from fivespot.core.protocol.request import reason_by_hand
+from tests.faults.test_away_for import lend, plain_only, request, run, say
+from tests.support.heartbeats import AWAY
+from tests.support.site.lab import Lab
+from tests.support.site.plain_node import PROGRAM, PlainNode
+
+pytestmark = plain_only
+ASKED = {"keepAwake": True, "wakeUp": True}
+HOUR = timedelta(hours=1)
+
+
+def hours_from_now(here: Lab, *hours: int) -> list[datetime]:
+    return [here.clock.now().replace(microsecond=0) + it * HOUR for it in hours]
+
+
+async def wake_at(desk: PlainNode) -> datetime | None:
+    await desk.here.rest(10)
+    return node_state(desk.body).wake_at
+
+
+def test_host_wakes_for_the_first_possible_loan(subtests: pytest.Subtests) -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        early, evening, late = hours_from_now(here, 1, 2, 3)
+
+        def off(until: datetime) -> dict[str, str]:
+            return {names.OVERRIDE: f"off until {format_instant(until)}"}
+
+        for name, opens, annotations, spec, expected in (
+            ("the next window", evening, {}, {}, evening),
+            ("no start is announced", None, {}, {}, None),
+            ("an override ends before it", evening, off(early), {}, evening),
+            ("an override ends after it", evening, off(late), {}, late),
+            ("an override without an end", evening, {names.OVERRIDE: "off"}, {}, None),
+            ("disabled", evening, {}, {"enabled": False}, None),
+            ("killed", evening, {}, {"killSwitch": True}, None),
+        ):
+            here.schedule(active=False, until=opens)
+            here.edit(annotations=annotations, **{"enabled": True, "killSwitch": False} | spec)
+            with subtests.test(name):
+                assert await wake_at(desk) == expected
+        here.edit(killSwitch=False)
+        desk.change(annotations={names.KEPT_UNTIL: format_instant(late)})
+        assert await wake_at(desk) == late
+        here.edit(reclaim={"keepAwake": True})
+        assert await wake_at(desk) is None
+
+    run(story, **ASKED)
+
+
+def test_time_stays_through_the_window_and_moves_after_it() -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        begun = await wake_at(desk)
+        assert begun is not None
+        assert begun <= here.clock.now()
+        await lend(desk)
+        await request(desk, f"process-match: {PROGRAM}")
+        assert await wake_at(desk) == begun
+        (evening,) = hours_from_now(here, 12)
+        here.schedule(active=False, until=evening)
+        assert await wake_at(desk) == evening
+        here.delete_machine()
+        assert await wake_at(desk) is None
+
+    run(story, **ASKED)
+
+
+@pytest.mark.parametrize("rejoin", [{}, {"rejoinAfter": "2h"}, {"rejoin": "NextWindow"}])
+def test_held_host_wakes_only_when_its_hold_ends(rejoin: dict) -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        await lend(desk)
+        await request(desk, reason_by_hand("repairs"))
+        (evening,) = hours_from_now(here, 1)
+        here.schedule(active=False, until=evening)
+        found = await wake_at(desk)
+        end = evening if "rejoin" in rejoin else instant_or_none(here.status()["reclaim"].get("holdUntil"))
+        assert (found, found is None) == (end and end.replace(microsecond=0), not rejoin)
+
+    run(story, **ASKED, **rejoin)
+
+
+@pytest.mark.quick(0)
+def test_agent_without_a_timer_is_reported() -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        await lend(desk)
+        for words, reason, named in (
+            ((), "AgentOutdated", True),
+            ((f"no-{WAKE_UP.word}",), "AgentWatching", True),
+            ((WAKE_UP.word,), "AgentWatching", False),
+        ):
+            for _ in range(3):
+                await say(desk, *AWAY, KEEP_AWAKE.word, *words, then=100)
+            found = here.condition("AgentReady")
+            assert (found["reason"], WAKE_UP.path in found["message"]) == (reason, named)
+
+    run(story, **ASKED)

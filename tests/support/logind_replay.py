@@ -1,0 +1,197 @@
+"""A stand-in for logind on a bus of its own. It replays what logind 252 and 257 did beside real desktops.
+
+Each method of `Logind` that names a desktop sends the signals of that desktop, in their order.
+"""
+
+import os
+import queue
+import select
+import shutil
+import subprocess
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future
+from contextlib import contextmanager
+from pathlib import Path
+from threading import Thread
+from typing import Any
+
+from jeepney import DBusAddress, HeaderFields, Message, MessageType, new_error, new_method_return, new_signal
+from jeepney.bus_messages import message_bus
+from jeepney.io.blocking import open_dbus_connection
+
+from tests.support.gobuild.programs import skip_or_fail
+
+_NAME, _TOP, _ERROR = "org.freedesktop.login1", "/org/freedesktop/login1", "org.freedesktop.DBus.Error"
+_DESKTOP = {"Type": "x11", "Class": "user", "State": "active", "Active": True, "LockedHint": False}
+
+
+def _variants(values: dict[str, Any]) -> dict[str, tuple[str, Any]]:
+    return {name: ({bool: "b", int: "t", str: "s"}[type(it)], it) for name, it in values.items()}
+
+
+class Logind:
+    """The sessions of `seat0`, the sleep locks and the lid. Only its thread uses the connection."""
+
+    def __init__(self, address: str, version: int) -> None:
+        self.address, self.version = address, version
+        self.sessions: dict[str, dict[str, Any]] = {}
+        self.manager = {"LidClosed": False, "HandleLidSwitch": "suspend", "BlockInhibited": ""}
+        self.suspends = 0
+        self.obeys_only_root = False
+        """Whether the caller of `SetLockedHint` is refused, as the agent in a pod is."""
+        self._locks: dict[int, str] = {}
+        self._jobs: queue.SimpleQueue[tuple[Callable[[], object], Future] | None] = queue.SimpleQueue()
+        self._connect()
+        self._thread = Thread(target=self._serve, daemon=True)
+        self._thread.start()
+
+    def log_in(self, name: str, **properties: Any) -> None:
+        self.sessions[name] = _DESKTOP | {"TimestampMonotonic": len(self.sessions) + 1} | properties
+        self._announce("SessionNew", name)
+
+    def change(self, name: str, **properties: Any) -> None:
+        """logind signals only the values that differ."""
+        changed = {key: it for key, it in properties.items() if self.sessions[name][key] != it}
+        self.sessions[name] |= changed
+        if changed:
+            source = DBusAddress(f"{_TOP}/session/{name}", interface="org.freedesktop.DBus.Properties")
+            self._send(source, "PropertiesChanged", "sa{sv}as", (f"{_NAME}.Session", _variants(changed), []))
+
+    def gdm_unlocks(self, name: str) -> None:
+        self._signal(name, "Unlock")
+        self.change(name, LockedHint=False)
+
+    def plasma_unlocks(self, name: str) -> None:
+        self.change(name, LockedHint=False)
+
+    def light_locker_locks(self, name: str) -> None:
+        self.change(name, Active=False)
+        self.log_in("greeter", Class="greeter")
+        self._signal(name, "Lock")
+
+    def light_locker_unlocks(self, name: str) -> None:
+        self._signal(name, "Unlock")
+        self.change("greeter", Active=False)
+        self.change(name, Active=True)
+        del self.sessions["greeter"]
+        self._announce("SessionRemoved", "greeter")
+
+    def plasma_closes_lid(self) -> None:
+        """Plasma has taken the lid from logind, and asks once."""
+        self.manager |= {"LidClosed": True, "BlockInhibited": "handle-lid-switch"}
+        self.suspend()
+
+    def restart(self) -> None:
+        """The sessions stay, and are announced again without their locks."""
+
+        def reconnect() -> None:
+            self._bus.send_and_get_reply(message_bus.ReleaseName(_NAME))
+            self._bus.close()
+            for session in self.sessions.values():
+                session["LockedHint"] = False
+            self._connect()
+
+        self._in_thread(reconnect)
+        for name in self.sessions:
+            self._announce("SessionNew", name)
+
+    @property
+    def modes(self) -> list[str]:
+        """The mode of each sleep lock that is held."""
+        return [mode for end, mode in list(self._locks.items()) if not select.select([end], [], [], 0)[0]]
+
+    def suspend(self, *, privileged: bool = False) -> bool:
+        """Ask as an idle timer, or as root or with an administrator's password. Return whether it works."""
+        strong = self.version >= 257 and "block" in self.modes
+        works = not (strong or (self.modes and not privileged))
+        self.suspends += works
+        return works
+
+    def close(self) -> None:
+        self._jobs.put(None)
+        self._thread.join()
+        self._bus.close()
+        for end in self._locks:
+            os.close(end)
+
+    def _connect(self) -> None:
+        self._bus = open_dbus_connection(self.address, enable_fds=True)
+        self._bus.send_and_get_reply(message_bus.RequestName(_NAME))
+
+    def _announce(self, member: str, name: str) -> None:
+        self._send(
+            DBusAddress(_TOP, interface=f"{_NAME}.Manager"), member, "so", (name, f"{_TOP}/session/{name}")
+        )
+
+    def _signal(self, name: str, member: str) -> None:
+        self._send(DBusAddress(f"{_TOP}/session/{name}", interface=f"{_NAME}.Session"), member)
+
+    def _send(self, *signal: Any) -> None:
+        self._in_thread(lambda: self._bus.send(new_signal(*signal)))
+
+    def _in_thread(self, job: Callable[[], object]) -> None:
+        self._jobs.put((job, done := Future()))
+        done.result(timeout=120)
+
+    def _serve(self) -> None:
+        while True:
+            while not self._jobs.empty():
+                if (job := self._jobs.get()) is None:
+                    return
+                job[1].set_result(job[0]())
+            try:
+                message = self._bus.receive(timeout=0.005)
+            except TimeoutError:
+                continue
+            if message.header.message_type is MessageType.method_call:
+                self._answer(message)
+
+    def _answer(self, call: Message) -> None:
+        def reply(*values: Any) -> None:
+            self._bus.send(new_method_return(call, *values))
+
+        def refuse(error: str) -> None:
+            self._bus.send(new_error(call, f"{_ERROR}.{error}"))
+
+        session = self.sessions.get(call.header.fields[HeaderFields.path].rpartition("/")[2])
+        match call.header.fields[HeaderFields.member], call.body:
+            case "ListSessions", _:
+                listed = [(it, 1000, "owner", "seat0", f"{_TOP}/session/{it}") for it in list(self.sessions)]
+                reply("a(susso)", (listed,))
+            case "GetAll", _ if session is not None:
+                reply("a{sv}", (_variants(session),))
+            case "Get", (_, name) if name in self.manager:
+                reply("v", (_variants(self.manager)[name],))
+            case "SetLockedHint", (locked,) if not self.obeys_only_root:
+                session["LockedHint"] = locked
+                reply()
+            case "Inhibit", (*_, "block-weak") if self.version < 257:
+                refuse("InvalidArgs")
+            case "Inhibit", (*_, mode):
+                ours, theirs = os.pipe()
+                self._locks[ours] = mode
+                reply("h", (theirs,))
+                os.close(theirs)
+            case "SuspendWithFlags", (1,) if self.suspend():
+                reply()
+            case "SetLockedHint" | "SuspendWithFlags", _:
+                refuse("AccessDenied")
+            case _:
+                refuse("UnknownObject")
+
+
+@contextmanager
+def replayed_logind(folder: Path, version: int = 257) -> Iterator[Logind]:
+    """Run a bus with the stand-in during the block."""
+    if shutil.which("dbus-daemon") is None:
+        skip_or_fail("no dbus-daemon on this machine: install the distribution's package dbus")
+    command = ["dbus-daemon", "--session", "--nofork", "--print-address", f"--address=unix:dir={folder}"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True) as bus:
+        try:
+            logind = Logind(bus.stdout.readline().strip(), version)
+            try:
+                yield logind
+            finally:
+                logind.close()
+        finally:
+            bus.terminate()
