@@ -43,6 +43,7 @@ from tests.support.node.binaries import NodePrograms
 from tests.support.node.node import Node
 from tests.support.node.pods import pod
 from tests.support.node.scheduler import Scheduler
+from tests.support.nodeagent import sleeping
 from tests.support.nodeagent.systemd_host import SystemdHost
 
 # Run these tests one after the other, because `test_node.py` compares the state of the whole machine.
@@ -64,7 +65,7 @@ def office(
     with (
         start_control_plane(controllers=("*", *DEFAULT_CONTROLLERS)) as plane,
         Scheduler(plane, node_programs),
-        start_systemd(debian_13) as host,
+        start_systemd(debian_13, sleeping.prepare) as host,
         Node(
             plane,
             node_programs,
@@ -131,6 +132,9 @@ def owners_day(office: Office) -> None:
         office.event("FailedScheduling", "untolerated taint")
         assert [waiting["spec"].get("nodeName") for waiting in office.plane.get("pods")] == [None]
         office.agent_says("is not lent")
+    office.agent_says("it wakes itself on")
+    warned = office.type(f"ssh {NAME} sudo 5spot-agent check").stderr
+    assert ("reports no lock now" in warned, "no timer" in warned) == (True, False), warned
     office.agent_says("is not lent")
     for node in office.versions()[begun:]:
         assert is_closed(node), node
@@ -171,7 +175,7 @@ def assert_nothing_has_started(office: Office, begun: int) -> None:
     assert all(map(is_closed, office.versions()[begun:]))
     assert not any(it["spec"].get("nodeName") for it in _unfinished_pods(office))
     assert not office.job_process()
-    assert office.desktop.inhibitors() == []
+    until("the desk may sleep", lambda: not office.desktop.inhibitors())
 
 
 @contextlib.contextmanager

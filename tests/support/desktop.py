@@ -4,6 +4,7 @@ import itertools
 import json
 
 from tests.support.controlplane.waiting import wait_until
+from tests.support.nodeagent import sleeping
 from tests.support.nodeagent.systemd_host import SystemdHost
 
 SLEEP_LOCK = ("sleep", "5-Spot", "block-weak")
@@ -76,6 +77,13 @@ class Desktop:
         self.host.run(
             "busctl", "call", _LOGIND, session, f"{_LOGIND}.Session", f"Set{hint}Hint", "b", str(to)
         )
+
+    def suspend(self) -> None:
+        """Ask for a suspend as root, as UPower does at a critical battery. See `nodeagent/sleeping.py`."""
+        self.host.run("busctl", "call", _LOGIND, *_MANAGER, "Suspend", "b", "false")
+
+    def suspends(self) -> int:
+        return sleeping.suspends(self.host)
 
     def imitate_unlock(self, session: str) -> None:
         """Send each client the signal of an unlock, from a program that is not logind."""

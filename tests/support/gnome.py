@@ -3,8 +3,7 @@
 These things are not as on a user's desk:
 
 * The screen is Xvfb, so the session has the type x11. The seat has no virtual terminals. xdotool types.
-* A suspend is a stand-in: a unit that notes the time, and ends after two seconds. No process is frozen.
-* The machine may have no hardware clock. `alarm_clock.c` lets systemd start a timer with WakeSystem anyway.
+* The suspend and the waking are the stand-ins of `nodeagent/sleeping.py`.
 * GNOME has no idle suspend in a container. `gnome.is_vm=0` in the host's /proc/cmdline turns it on.
 """
 
@@ -17,14 +16,15 @@ from pathlib import Path
 
 from tests.support.controlplane.waiting import wait_until
 from tests.support.desktop import Desktop
+from tests.support.nodeagent import sleeping
 from tests.support.nodeagent.systemd_host import SystemdHost, write_files
 
 PACKAGES = (
     *("dbus-user-session", "polkitd", "gdm3", "gnome-shell", "gnome-session", "gnome-session-xsession"),
     *("fonts-cantarell", "xvfb", "xauth", "xdotool"),
 )
-_NSPAWN_OPTIONS = ("--capability=CAP_WAKE_ALARM", "--drop-capability=CAP_SYS_BOOT,CAP_SYS_TTY_CONFIG")
-"""The host may set a timer with WakeSystem, and cannot take a console of this machine."""
+_NO_CONSOLE = "--drop-capability=CAP_SYS_BOOT,CAP_SYS_TTY_CONFIG"
+"""The host cannot take a console of this machine."""
 
 LOCK_AFTER = ("org.gnome.desktop.session", "idle-delay")
 SUSPEND_AFTER = ("org.gnome.settings-daemon.plugins.power", "sleep-inactive-ac-timeout")
@@ -32,7 +32,7 @@ LOCK_ENABLED = ("org.gnome.desktop.screensaver", "lock-enabled")
 Setting = tuple[str, str]
 
 _PASSWORD = "desk"
-_SUSPENDS, _CALLS = "run/suspends", "run/logind-calls"
+_CALLS = "run/logind-calls"
 _FILES = {
     "etc/gdm3/daemon.conf": """\
 [daemon]
@@ -50,18 +50,6 @@ done
 exec Xvfb "${kept[@]}" -screen 0 1024x768x24 -nolisten tcp -noreset
 """,
     "etc/desk/cmdline": "gnome.is_vm=0\n",
-    # logind offers a suspend only if /sys/power/state names one.
-    "etc/desk/power/state": "freeze\n",
-    "etc/systemd/system/systemd-suspend.service": f"""\
-[Unit]
-Description=Stand-in for a suspend
-DefaultDependencies=no
-Requires=sleep.target
-After=sleep.target
-[Service]
-Type=oneshot
-ExecStart=/bin/sh -c 'sleep 2; date >>/{_SUSPENDS}'
-""",
     "etc/systemd/system/gdm.service.d/desk.conf": """\
 [Service]
 ExecStartPre=mount --bind /etc/desk/cmdline /proc/cmdline
@@ -74,13 +62,10 @@ def prepare(root: Path) -> list[str]:
     write_files(root, _FILES)
     (root / "usr/bin/X").unlink(missing_ok=True)
     (root / "usr/bin/X").symlink_to("Xorg")
-    sleeps = (f"systemd-{name}.service" for name in ("hibernate", "hybrid-sleep", "suspend-then-hibernate"))
-    subprocess.run(["systemctl", "--quiet", f"--root={root}", "mask", "console-getty", *sleeps], check=True)
+    subprocess.run(["systemctl", "--quiet", f"--root={root}", "mask", "console-getty"], check=True)
     # The owner does not exist yet. `Gnome` starts the display manager.
     subprocess.run(["systemctl", "--quiet", f"--root={root}", "set-default", "multi-user.target"], check=True)
-    source, library = Path(__file__).with_name("alarm_clock.c"), "etc/desk/alarm_clock.so"
-    subprocess.run(["gcc", "-shared", "-fPIC", "-o", root / library, source], check=True)
-    return [*_NSPAWN_OPTIONS, f"--bind={root}/etc/desk/power:/sys/power", f"--setenv=LD_PRELOAD=/{library}"]
+    return [_NO_CONSOLE, *sleeping.prepare(root)]
 
 
 class Gnome(Desktop):
@@ -136,11 +121,6 @@ class Gnome(Desktop):
         wait_until(lambda: self.host.run(*asks, check=False), seconds=30, what="GDM asks for the password")
         self.as_owner("xdotool", "sleep", "1", "key", "ctrl+u", "type", _PASSWORD)
         return float(self.as_owner("sh", "-c", "date +%s.%N && exec xdotool key Return"))
-
-    def suspends(self) -> int:
-        """Return how often the host has been suspended, and has woken."""
-        file = self.host.root / _SUSPENDS
-        return len(file.read_text().splitlines()) if file.exists() else 0
 
     def refused_suspends(self) -> list[str]:
         """Return the program of each call of Suspend that logind has refused. It must still run."""
