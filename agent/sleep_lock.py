@@ -13,7 +13,7 @@ from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner import sleep
 from fivespot.core.agent.owner.power import Lid, is_on_battery
 from fivespot.core.agent.owner.sleep import LOCK_REASONS, Sleep, lock_end
-from fivespot.core.agent.owner.waking import alarms_of, was_woken
+from fivespot.core.agent.owner.waking import alarms_of, has_slept, was_woken
 from fivespot.core.errors import FivespotError
 from fivespot.core.protocol.duties import KEEP_AWAKE
 from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
@@ -86,7 +86,9 @@ class SleepLock:
     def check(self, node: NodeState | None, now: datetime) -> None:
         """Take or end the lock, and settle an owed sleep. The thread calls this."""
         wanted = sleep.wanted_sleep(node, now, owner_there=bool(self._presence.now()[0]))
-        kept_awake = self._lock is not None or was_woken(node, self._checked, now)
+        kept_awake = self._lock is not None
+        if has_slept(self._checked, now):
+            self._owed_since, kept_awake = None, was_woken(node, self._checked, now)
         self._checked, lid, needed = now, Lid.OPEN, None
         # By day, neither logind nor the battery is asked.
         if wanted in LOCK_REASONS or kept_awake or self._owed_since is not None:
@@ -94,9 +96,10 @@ class SleepLock:
             needed = sleep.needed_sleep(lid, on_battery=is_on_battery(self._supplies()))
         self._enter((needed or wanted) if wanted in LOCK_REASONS else wanted)
         self._owed_since = sleep.owed_since(self._owed_since, needed, now, kept_awake=kept_awake)
-        if sleep.is_due(self._owed_since, lid, now):
+        failure = ""
+        if sleep.is_due(self._owed_since, lid, now) and not (failure := self._make_up(lid)):
             self._owed_since = None
-            self._make_up(lid)
+        self._status.problem("suspend", failure, level="warning")
 
     def _enter(self, state: Sleep) -> None:
         """Take or end the lock. A new one begins before the old one ends."""
@@ -117,17 +120,19 @@ class SleepLock:
         if state is not before and state is not Sleep.REFUSED:
             self._status.log("info", f"{_PART}: {state.name.lower().replace('_', ' ')}")
 
-    def _make_up(self, lid: Lid) -> None:
+    def _make_up(self, lid: Lid) -> str:
+        """Suspend the host if that is up to the agent. Return why it has to try again; else an empty text."""
         from fivespot.adapters.node.logind import sessions  # noqa: PLC0415 - saves memory
         from fivespot.adapters.node.sleep import suspend  # noqa: PLC0415
 
         why = "it runs on battery" if lid is Lid.OPEN else "its lid is closed"
         try:
             if sleep.has_to_suspend(lid, sessions()):
-                self._status.log("info", f"suspending the host: {why}, and 5-Spot has kept it awake")
                 suspend()
+                self._status.log("info", f"suspending the host: {why}, and 5-Spot has kept it awake")
         except FivespotError as error:
-            self._status.log("warning", f"the host may stay awake although {why}: {error}")
+            return f"the host stays awake although {why}: {error}"
+        return ""
 
 
 def _lid() -> Lid:

@@ -11,7 +11,7 @@ import attrs
 from jeepney import DBusErrorResponse
 
 from fivespot.adapters.node.bus import BusError, call, connected, is_error, value_of
-from fivespot.adapters.node.logind import manager
+from fivespot.adapters.node.logind import manager, sessions
 from fivespot.core.agent.owner.power import LID_PROPERTIES, Lid, lid_of
 
 _HEED_OTHER_LOCKS: Final = 1
@@ -59,7 +59,10 @@ def lid() -> Lid:
         if not value_of(bus, logind, "LidClosed"):
             return Lid.OPEN
         # Not GetAll: for some properties, logind reads the firmware and the boot partition.
-        return lid_of({name: value_of(bus, logind, name) for name in LID_PROPERTIES})
+        properties = {name: value_of(bus, logind, name) for name in LID_PROPERTIES}
+        (locks,) = call(bus, logind, "ListInhibitors")
+    takers = [who for what, who, *_ in locks if "handle-lid-switch" in what.split(":")]
+    return lid_of(properties, takers, [it.desktop for it in sessions() if it.is_local and not it.has_ended])
 
 
 def suspend() -> None:

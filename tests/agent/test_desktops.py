@@ -76,6 +76,16 @@ def test_greeter_of_light_locker_locks_the_desk(logind: Logind) -> None:
     followed.sees(Sign.UNLOCKED, UNLOCK, UNLOCK)
 
 
+def test_switch_to_an_empty_terminal_is_no_lock(logind: Logind) -> None:
+    """NVIDIA's driver makes one at each suspend."""
+    logind.log_in("sway")
+    followed = Followed(logind)
+    logind.change("sway", Active=False)
+    followed.sees(Sign.UNKNOWN)
+    logind.change("sway", Active=True)
+    followed.sees(Sign.LOCK_UNREPORTED)
+
+
 def test_desktop_from_a_console_is_never_away_unlocked(logind: Logind) -> None:
     followed = Followed(logind)
     logind.log_in("startx", Type="tty")
@@ -145,22 +155,44 @@ def test_closed_lid_of_plasma_ends_in_one_sleep(logind: Logind, laptop: Laptop, 
     logind.plasma_closes_lid()
     assert logind.suspends == 0
     laptop.at(5, node)
-    laptop.at(60, node)
+    laptop.at(10, node)
     assert (logind.suspends, logind.modes) == (1, [])
 
 
+def test_owed_sleep_waits_for_the_lock_of_another(logind: Logind, laptop: Laptop) -> None:
+    laptop.at(0)
+    logind.other_locks["backup"] = "sleep"
+    logind.plasma_closes_lid()
+    laptop.at(5)
+    assert logind.suspends == 0
+    del logind.other_locks["backup"]
+    laptop.at(10)
+    assert logind.suspends == 1
+
+
+@pytest.mark.parametrize("noticed", [True, False])
+def test_laptop_that_has_slept_is_owed_no_sleep(logind: Logind, laptop: Laptop, noticed: bool) -> None:
+    logind.log_in("desk", LockedHint=True)
+    laptop.at(0)
+    laptop.pull_plug()
+    for seconds in (*[5] * noticed, 2400, 2425, 2450):
+        laptop.at(seconds)
+    assert logind.suspends == 0
+
+
 def test_agent_suspends_for_no_other_lid(logind: Logind, laptop: Laptop, subtests: pytest.Subtests) -> None:
-    plasma = {"BlockInhibited": "handle-lid-switch"}
-    for name, lent_before, manager, state in (
-        ("logind handles it", True, {}, Sleep.LID_CLOSED),
-        ("closed before the loan", False, plasma, Sleep.LID_CLOSED),
-        ("second screen", True, plasma | {"Docked": True}, Sleep.BLOCKED),
+    for name, lent_before, taker, docked, state in (
+        ("logind handles it", True, None, False, Sleep.LID_CLOSED),
+        ("closed before the loan", False, "PowerDevil", False, Sleep.LID_CLOSED),
+        ("second screen", True, "PowerDevil", True, Sleep.BLOCKED),
+        ("told to stay awake", True, "sleep infinity", False, Sleep.BLOCKED),
     ):
         with subtests.test(name):
             logind.manager["LidClosed"] = False
             laptop.at(0, LENT if lent_before else CLOSED)
-            logind.manager |= manager | {"LidClosed": True}
-            assert (laptop.at(5), laptop.at(60), logind.suspends) == (state, state, 0)
+            logind.manager |= {"Docked": docked, "LidClosed": True}
+            logind.other_locks = {taker: "handle-lid-switch"} if taker else {}
+            assert (laptop.at(5), laptop.at(30), logind.suspends) == (state, state, 0)
 
 
 @pytest.mark.parametrize(
@@ -174,7 +206,7 @@ def test_pulled_plug_ends_in_sleep(logind: Logind, laptop: Laptop, session: dict
     laptop.pull_plug()
     assert (laptop.at(5), laptop.at(20), logind.modes, logind.suspends) == (*[Sleep.ON_BATTERY] * 2, [], 0)
     laptop.at(25)
-    laptop.at(100)
+    laptop.at(50)
     assert logind.suspends == suspends
 
 
@@ -184,7 +216,7 @@ def test_plug_that_returns_in_time_ends_no_loan(logind: Logind, laptop: Laptop) 
     laptop.pull_plug()
     laptop.at(5)
     laptop.supplies = [MAINS]
-    assert (laptop.at(10), laptop.at(60), logind.suspends) == (Sleep.BLOCKED, Sleep.BLOCKED, 0)
+    assert (laptop.at(10), laptop.at(35), logind.suspends) == (Sleep.BLOCKED, Sleep.BLOCKED, 0)
 
 
 @pytest.mark.parametrize(("resumed", "suspends"), [(-118, 1), (-600, 0)], ids=["by the timer", "by a person"])

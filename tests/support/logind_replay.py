@@ -35,7 +35,9 @@ class Logind:
     def __init__(self, address: str, version: int) -> None:
         self.address, self.version = address, version
         self.sessions: dict[str, dict[str, Any]] = {}
-        self.manager = {"LidClosed": False, "HandleLidSwitch": "suspend", "BlockInhibited": ""}
+        self.manager = {"LidClosed": False, "HandleLidSwitch": "suspend"}
+        self.other_locks: dict[str, str] = {}
+        """What each other program has locked."""
         self.suspends = 0
         self.obeys_only_root = False
         """Whether the caller of `SetLockedHint` is refused, as the agent in a pod is."""
@@ -78,7 +80,8 @@ class Logind:
 
     def plasma_closes_lid(self) -> None:
         """Plasma has taken the lid from logind, and asks once."""
-        self.manager |= {"LidClosed": True, "BlockInhibited": "handle-lid-switch"}
+        self.other_locks["PowerDevil"] = "handle-power-key:handle-lid-switch"
+        self.manager["LidClosed"] = True
         self.suspend()
 
     def restart(self) -> None:
@@ -102,8 +105,8 @@ class Logind:
 
     def suspend(self, *, privileged: bool = False) -> bool:
         """Ask as an idle timer, or as root or with an administrator's password. Return whether it works."""
-        strong = self.version >= 257 and "block" in self.modes
-        works = not (strong or (self.modes and not privileged))
+        modes = self.modes + ["block"] * ("sleep" in self.other_locks.values())
+        works = not modes or (privileged and (self.version < 257 or "block" not in modes))
         self.suspends += works
         return works
 
@@ -158,6 +161,11 @@ class Logind:
             case "ListSessions", _:
                 listed = [(it, 1000, "owner", "seat0", f"{_TOP}/session/{it}") for it in list(self.sessions)]
                 reply("a(susso)", (listed,))
+            case "ListInhibitors", _:
+                reply(
+                    "a(ssssuu)",
+                    ([(what, who, "", "block", 1000, 1) for who, what in self.other_locks.items()],),
+                )
             case "GetAll", _ if session is not None:
                 reply("a{sv}", (_variants(session),))
             case "Get", (_, name) if name in self.manager:

@@ -7,7 +7,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.owner.presence import Sign, needed_absence
+from fivespot.core.agent.owner.presence import needed_absence
 from fivespot.core.agent.owner.sessions import Session, sign_at
 from fivespot.core.agent.owner.sleep import Sleep, lock_end
 from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, WAKE_UP
@@ -122,7 +122,7 @@ def _of_sessions(desk: Desk) -> Iterator[str]:
     for it in desk.sessions:
         sign, desktop = sign_at(it, desk.sessions), f"the desktop of uid {it.uid}"
         times = desk.gnome.get(it.uid)
-        if sign is Sign.CONSOLE:
+        if sign is not None and it.is_console:
             until = "is not lent before that user logs out" if desk.waits else "stays lent under that user"
             yield (
                 f"uid {it.uid} is logged in at the text console, so the host {until}, "

@@ -1,6 +1,6 @@
 """What the power supplies and the lid of a host say about its sleep."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from enum import Enum
 from typing import Any, Final
 
@@ -10,9 +10,10 @@ LID_PROPERTIES: Final = (
     "HandleLidSwitch",
     "HandleLidSwitchDocked",
     "HandleLidSwitchExternalPower",
-    "BlockInhibited",
 )
 """Of logind's manager, for `lid_of`."""
+_SUSPEND_THEMSELVES: Final = ("kde", "plasma", "powerdevil", "xfce", "mate", "cinnamon", "lxqt")
+"""The desktops that take the lid from logind in order to handle it. Other programs take it to stay awake."""
 _NEARLY_EMPTY: Final = 10
 """Percent. UPower acts at 2."""
 
@@ -27,8 +28,14 @@ class Lid(Enum):
     """The desktop has taken the lid from logind. Plasma then asks only once for a suspend."""
 
 
-def lid_of(logind: Mapping[str, Any]) -> Lid:
-    """Return the state of a closed lid, by the rules of logind.conf(5). A missing property is None."""
+def lid_of(logind: Mapping[str, Any], takers: Collection[str], desktops: Collection[str]) -> Lid:
+    """Return the state of a closed lid, by the rules of logind.conf(5).
+
+    Args:
+        logind: its properties; None for a missing one.
+        takers: the programs that have a lock for `handle-lid-switch`.
+        desktops: the names of the local desktops.
+    """
     if logind["Docked"]:
         action = logind["HandleLidSwitchDocked"] or "ignore"
     else:
@@ -36,8 +43,10 @@ def lid_of(logind: Mapping[str, Any]) -> Lid:
         action = on_mains or logind["HandleLidSwitch"]
     if action in {"ignore", "lock"}:
         return Lid.OPEN
-    taken = "handle-lid-switch" in (logind["BlockInhibited"] or "").split(":")
-    return Lid.CLOSED_FOR_DESKTOP if taken else Lid.CLOSED
+    if not takers:
+        return Lid.CLOSED
+    names = (it.lower() for it in (*takers, *desktops))
+    return Lid.CLOSED_FOR_DESKTOP if any(it.startswith(_SUSPEND_THEMSELVES) for it in names) else Lid.OPEN
 
 
 def is_on_battery(supplies: Iterable[Mapping[str, str]]) -> bool:

@@ -21,6 +21,7 @@ _FIELDS: Final = {
     "TimestampMonotonic": "started",
     "Type": "type",
     "Class": "role",
+    "Desktop": "desktop",
     "LockedHint": "locked",
     "State": "state",
     "Active": "active",
@@ -36,8 +37,10 @@ class Session:
         started: microseconds since the boot. After its restart, logind may use the id of a session again.
         type: `tty` for SSH and the text console, `unspecified` for cron.
         role: its class, such as `user`, `user-early` or `greeter`.
+        desktop: its name, such as `KDE`, if the display manager has told logind.
         locked: what the desktop has reported. It stays False on a desktop that reports nothing.
         has_locked: whether it has ever reported a lock or lost its seat, as far as this agent knows.
+        displaced: whether another session has had its seat since it was last active.
         state: `closing` after a logout, while some of its processes remain.
         active, remote, uid, seat: whether it has the screen of its seat, and whose it is.
     """
@@ -45,8 +48,10 @@ class Session:
     started: int = 0
     type: str = ""
     role: str = ""
+    desktop: str = ""
     locked: bool = False
     has_locked: bool = False
+    displaced: bool = False
     state: str = ""
     active: bool = False
     remote: bool = False
@@ -92,12 +97,23 @@ class Session:
         """Return the session with what an earlier reading of it has shown."""
         if before is None or before.started != self.started:
             return attrs.evolve(self, has_locked=self.locked)
-        lost_seat = before.is_desktop and before.is_local and before.active and not self.active
-        return attrs.evolve(self, has_locked=self.locked or before.has_locked or lost_seat)
+        has_locked, displaced = self.locked or before.has_locked, before.displaced and not self.active
+        return attrs.evolve(self, has_locked=has_locked, displaced=displaced)
+
+    def beside(self, sessions: Iterable["Session"]) -> "Session":
+        """Return the session with what the others show of it. A switch to an empty terminal shows nothing."""
+        if self.displaced or not (self.is_desktop and _is_behind(self, sessions)):
+            return self
+        return attrs.evolve(self, has_locked=True, displaced=True)
 
     def updated(self, properties: Mapping[str, Any]) -> "Session":
         """Return the session with these properties of logind."""
         return attrs.evolve(self, **{_FIELDS[key]: it for key, it in properties.items() if key in _FIELDS})
+
+
+def _is_behind(session: Session, sessions: Iterable[Session]) -> bool:
+    others = (it for it in sessions if it.seat == session.seat)
+    return session.is_local and not session.active and any(it.active for it in others)
 
 
 def sign_at(session: Session, sessions: Iterable[Session]) -> Sign | None:
@@ -109,8 +125,7 @@ def sign_at(session: Session, sessions: Iterable[Session]) -> Sign | None:
     if not session.is_unlocked:
         return None
     if session.is_local and not session.active:
-        taken = any(it.seat == session.seat and it.active for it in sessions)
-        return None if taken or session.is_console else Sign.UNKNOWN
+        return None if _is_behind(session, sessions) else Sign.UNKNOWN
     if session.is_console:
         return Sign.CONSOLE
     return Sign.UNLOCKED if session.has_locked else Sign.LOCK_UNREPORTED
@@ -135,7 +150,7 @@ def request_reason(before: Session | None, after: Session, *, announced: bool) -
         return ""
     if before is None or before.started != after.started or (after.is_graphical and not before.is_graphical):
         return LOGIN
-    has_seat_again = after.is_local and after.active and not before.active
+    has_seat_again = before.displaced and after.active
     return UNLOCK if after.is_unlocked and ((announced and before.locked) or has_seat_again) else ""
 
 

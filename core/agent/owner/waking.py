@@ -40,6 +40,11 @@ def awaits_loan(node: NodeState | None, now: datetime) -> bool:
     return alarms[0] <= now < later(alarms[-1], _PATIENCE) or node.is_asked(now)
 
 
+def has_slept(checked: datetime, now: datetime) -> bool:
+    """Whether the host has slept since the last check."""
+    return now - checked > _SLEPT
+
+
 def was_woken(node: NodeState | None, checked: datetime, now: datetime) -> bool:
-    """Whether the timer has ended a sleep since the last check."""
-    return now - checked > _SLEPT and any(checked < it <= now < later(it, _RESUME) for it in alarms_of(node))
+    """Whether it was the timer that has ended a sleep since the last check."""
+    return any(checked < it <= now < later(it, _RESUME) for it in alarms_of(node))

@@ -36,17 +36,20 @@ def test_only_a_battery_of_the_host_counts(subtests: pytest.Subtests) -> None:
 
 
 def test_closed_lid_follows_the_rules_of_logind(subtests: pytest.Subtests) -> None:
-    stock = dict.fromkeys(LID_PROPERTIES) | {"HandleLidSwitch": "suspend", "BlockInhibited": "sleep"}
-    plasma = {"BlockInhibited": "sleep:handle-power-key:handle-lid-switch"}
-    spared = {"HandleLidSwitchExternalPower": "ignore"}
-    for name, properties, lid in (
-        ("GNOME", {}, Lid.CLOSED),
-        ("Plasma", plasma, Lid.CLOSED_FOR_DESKTOP),
-        ("second screen", plasma | {"Docked": True}, Lid.OPEN),
-        ("dock that sleeps", {"Docked": True, "HandleLidSwitchDocked": "suspend"}, Lid.CLOSED),
-        ("laptop as a server", plasma | {"HandleLidSwitch": "ignore"}, Lid.OPEN),
-        ("spared on mains", spared | {"OnExternalPower": True}, Lid.OPEN),
-        ("not spared on battery", spared | {"OnExternalPower": False}, Lid.CLOSED),
+    stock = dict.fromkeys(LID_PROPERTIES) | {"HandleLidSwitch": "suspend"}
+    plasma, spared = (["PowerDevil"], [""]), {"HandleLidSwitchExternalPower": "ignore"}
+    gnome = ([], ["gnome"])
+    for name, properties, programs, lid in (
+        ("GNOME", {}, gnome, Lid.CLOSED),
+        ("GNOME, told to stay awake", {}, (["owner"], ["gnome"]), Lid.OPEN),
+        ("Plasma", {}, plasma, Lid.CLOSED_FOR_DESKTOP),
+        ("known by its session", {}, (["power manager"], ["KDE"]), Lid.CLOSED_FOR_DESKTOP),
+        ("Xfce leaves it to logind", {}, ([], ["xfce"]), Lid.CLOSED),
+        ("second screen", {"Docked": True}, plasma, Lid.OPEN),
+        ("dock that sleeps", {"Docked": True, "HandleLidSwitchDocked": "suspend"}, gnome, Lid.CLOSED),
+        ("laptop as a server", {"HandleLidSwitch": "ignore"}, plasma, Lid.OPEN),
+        ("spared on mains", spared | {"OnExternalPower": True}, gnome, Lid.OPEN),
+        ("not spared on battery", spared | {"OnExternalPower": False}, gnome, Lid.CLOSED),
     ):
         with subtests.test(name):
-            assert lid_of(stock | properties) is lid
+            assert lid_of(stock | properties, *programs) is lid

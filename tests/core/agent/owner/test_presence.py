@@ -94,7 +94,8 @@ def test_local_session_counts_only_with_its_seat(subtests: pytest.Subtests) -> N
         ("nothing has the seat", [behind], Sign.UNKNOWN),
         ("remote", [attrs.evolve(behind, remote=True), greeter], Sign.LOCK_UNREPORTED),
         ("without a seat", [attrs.evolve(behind, seat=""), greeter], Sign.LOCK_UNREPORTED),
-        ("console in the background", [attrs.evolve(console, active=False)], None),
+        ("console in the background", [attrs.evolve(console, active=False), greeter], None),
+        ("X on another terminal than its login", [attrs.evolve(console, active=False)], Sign.UNKNOWN),
     ):
         with subtests.test(name):
             assert sign_of(sessions) is sign

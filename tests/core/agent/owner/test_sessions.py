@@ -14,8 +14,8 @@ from fivespot.core.protocol.duties import TRIGGERS
 
 OPEN = Session(started=1, type="wayland", role="user")
 LOCKED = attrs.evolve(OPEN, locked=True)
-BEHIND = attrs.evolve(OPEN, seat="seat0")
-IN_FRONT = attrs.evolve(BEHIND, active=True)
+BEHIND = attrs.evolve(OPEN, seat="seat0", displaced=True)
+IN_FRONT = attrs.evolve(OPEN, seat="seat0", active=True)
 
 
 def test_only_a_login_or_an_unlock_is_a_reason(subtests: pytest.Subtests) -> None:
