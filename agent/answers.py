@@ -68,8 +68,9 @@ class Answers:
             for trigger, source in watcher.sources.items()
         }
         loan, hangs = self._loan(), watcher.stalled_for > _HANGS
-        lines = status_lines(loan, watcher.config, hangs=hangs, failures=failures, source=watcher.source.name)
-        return Answer(ok=True, lines=list(lines))
+        config = attrs.evolve(watcher.config, triggers=watcher.triggers)
+        lines = status_lines(loan, config, hangs=hangs, failures=failures, source=watcher.source.name)
+        return Answer(ok=True, lines=[*lines, *filter(None, (it.detail for it in watcher.sources.values()))])
 
     def _change(self, question: bytes, caller: Caller) -> Answer:
         verb, _, seconds = question.partition(b" ")

@@ -2,6 +2,7 @@
 
 import os
 import sys
+import time
 from collections.abc import Iterator
 from contextlib import closing, suppress
 from datetime import UTC, datetime
@@ -11,6 +12,7 @@ import click
 
 from fivespot.adapters.node.detector import Choice, open_detector
 from fivespot.adapters.node.power import power_supplies
+from fivespot.adapters.node.processor_time import processor_times
 from fivespot.adapters.node.service import installed_unit
 from fivespot.adapters.options import is_given
 from fivespot.agent.lists import parse_listed
@@ -24,6 +26,7 @@ from fivespot.core.agent.install.installation import kept_options
 from fivespot.core.agent.install.units import follows_node, options_in
 from fivespot.core.agent.matching.match import Hit
 from fivespot.core.agent.node import NodeState, identity_problem
+from fivespot.core.agent.owner.load import Usage, load_text
 from fivespot.core.agent.owner.obstacles import obstacles, session_count
 from fivespot.core.agent.owner.power import is_on_battery
 from fivespot.core.agent.owner.sleep import lock_end
@@ -32,7 +35,7 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.protocol.duties import UNLOCK
 from fivespot.core.protocol.marks import node_patch
 from fivespot.core.protocol.request import request_annotations
-from fivespot.core.text import counted
+from fivespot.core.text import counted, listed
 
 
 @click.command("check")
@@ -62,6 +65,7 @@ def command(options: Options) -> None:
         ("detector", _detector(options, usable)),
         ("logind", _logind(usable)),
         ("node", _node(options)),
+        ("load", _load(options, node)),
         ("sleep lock", _sleep_lock(node)),
     )
     failed = False
@@ -89,6 +93,7 @@ def as_installed(options: Options, unit: str) -> Options:
         skip_host_id_check=options.skip_host_id_check or "skip-host-id-check" in kept,
         detector=next((it for it in Choice if it.value == kept.get("detector")), options.detector),
         poll=options.poll or "poll" in kept,
+        load_cgroups=kept.get("load-cgroups", options.load_cgroups),
     )
 
 
@@ -156,6 +161,16 @@ def _obstacles(
     from fivespot.agent.check_desk import read_desk  # noqa: PLC0415 - saves memory in `run`
 
     return obstacles(read_desk(options.procfs, node, matches, on_unlock=UNLOCK in config.triggers))
+
+
+def _load(options: Options, node: NodeState | None) -> Iterator[str]:
+    if node is None or node.load_limit is None:
+        return
+    usage = Usage().after(time.monotonic(), processor_times(options.load_cgroups))
+    time.sleep(1)
+    usage = usage.after(time.monotonic(), processor_times(options.load_cgroups))
+    groups = listed(usage.counters, 5)
+    yield f"{groups}: {load_text(usage.used / usage.seconds, usage.seconds, node.load_limit)}"
 
 
 def _sleep_lock(node: NodeState | None) -> Iterator[str]:

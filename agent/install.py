@@ -34,7 +34,7 @@ from fivespot.core.agent.install.installation import (
 from fivespot.core.agent.install.units import agent_unit, proxy_file
 from fivespot.core.distributions import KUBELET_KUBECONFIGS, WITH_SYSTEMD
 from fivespot.core.errors import FivespotError
-from fivespot.core.protocol.duties import TRIGGERS, Trigger
+from fivespot.core.protocol.duties import FLAG_TRIGGERS, Trigger
 
 _host_root = setting(
     "--host-root",
@@ -49,7 +49,7 @@ _SERVICE_OPTIONS: Final = [it for it in run.command.params if it.opts[0].removep
 
 
 def _trigger_options(command: Callable[..., None]) -> Callable[..., None]:
-    for it in TRIGGERS:
+    for it in FLAG_TRIGGERS:
         text = f"{it.event.capitalize()} takes the machine back, as with reclaim.{it.field}."
         command = click.option(it.option, is_flag=True, help=f"{text} Writes {service.CONFIG}.")(command)
     return command
@@ -119,7 +119,7 @@ def install_command(
     """
     if passed_on["detector"] == "pyroute2":
         raise click.UsageError("--detector is pyroute2, which the installed agent lacks; write netlink")
-    triggers = tuple([it for it in TRIGGERS if passed_on.pop(it.key)])
+    triggers = tuple([it for it in FLAG_TRIGGERS if passed_on.pop(it.key)])
     flags = _service_options(passed_on)
     written = _file_for(programs, triggers, from_cluster=from_cluster)
     if kubeconfig and not Path(kubeconfig).is_absolute():

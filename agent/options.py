@@ -16,6 +16,7 @@ from fivespot.agent.client import NodeClient
 from fivespot.core.agent.config.file import DEFAULT_PATH
 from fivespot.core.agent.config.node_list import FLAG
 from fivespot.core.agent.node import HostIdentity
+from fivespot.core.agent.resources.weights import OWNER_GROUP
 from fivespot.core.names import AGENT_LABEL, AGENT_LABEL_VALUE
 
 proc_root_option = setting(
@@ -40,6 +41,7 @@ class Options:
     detector: Choice = attrs.field(converter=Choice)
     poll: bool
     proc_root: str
+    load_cgroups: str = OWNER_GROUP
 
     @property
     def choice(self) -> Choice:
@@ -128,4 +130,11 @@ _OPTIONS = (
     ),
     click.option("--poll", is_flag=True, help="The same as --detector poll."),
     proc_root_option,
+    setting(
+        "--load-cgroups",
+        envvar="FIVESPOT_LOAD_CGROUPS",
+        default=OWNER_GROUP,
+        metavar="GROUPS",
+        help="Control groups whose load counts for reclaim.onLoad, separated by commas; * is a wildcard.",
+    ),
 )

@@ -27,10 +27,9 @@ class OwnerPresence:
         self._lock = Lock()
 
     @property
-    def is_asked(self) -> bool:
-        """Whether the controller wanted an answer at the last read of the Node."""
-        node = self._node
-        return node is not None and node.is_asked(datetime.now(UTC))
+    def node(self) -> NodeState | None:
+        """The Node of this host at the last read."""
+        return self._node
 
     def now(self) -> tuple[frozenset[Sign], float]:
         """Return the signs of the owner, and the seconds of the absence."""

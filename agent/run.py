@@ -158,6 +158,7 @@ def command(
         newly_armed=reporter.newly_armed if reporter else Event(),
         presence=presence,
         ticked=reporter.ticked if reporter else lambda: None,
+        load_cgroups=options.load_cgroups,
     )
     if once:
         if reporter:

@@ -2,10 +2,12 @@
 
 import time
 from collections.abc import Callable
+from datetime import UTC, datetime
 from threading import Thread
 from typing import TYPE_CHECKING, Final
 
 from fivespot.agent.status import Status
+from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.owner.sessions import UNLOCKED
 
@@ -17,7 +19,7 @@ _RETRY: Final = 1.0
 
 
 class Unlocks:
-    """The part of the agent that notices the trigger `UNLOCK`.
+    """The source of the trigger `UNLOCK`.
 
     Args:
         submit: takes the reason and executable of a match.
@@ -29,30 +31,31 @@ class Unlocks:
         self._status = status
         self._thread: Thread | None = None
         self._follower: Follower | None = None
-        self._wanted = False
+        self.is_on = self._is_asked = False
+        self.detail = ""
         self._problem: str | None = None
 
     @property
     def problem(self) -> str | None:
         """Why no unlock would be noticed; empty if it would. None while this is off, or starts."""
-        return self._problem if self._wanted else None
+        return self._problem if self.is_on else None
 
     @property
     def sign(self) -> Sign | None:
         """Why the owner does not count as away now; None if nobody is at the desk, or if this is off."""
-        if not self._wanted:
+        if not self.is_on:
             return None
         return self._follower.sign if self._follower is not None and self._problem == "" else Sign.UNKNOWN
 
     @property
     def lasting_reason(self) -> str:
         """The reason of a request while the owner is there, for a machine with `awayFor`; else empty."""
-        return "" if self.sign in {None, Sign.UNKNOWN} else UNLOCKED
+        return UNLOCKED if self._is_asked and self.sign not in {None, Sign.UNKNOWN} else ""
 
-    def turn(self, *, on: bool) -> None:
+    def turn(self, node: NodeState | None, *, listed: bool) -> None:
         """Turn the requests on or off. Once started, the thread keeps following the sessions."""
-        self._wanted = on
-        if on and self._thread is None:
+        self.is_on, self._is_asked = listed, node is not None and node.is_asked(datetime.now(UTC))
+        if listed and self._thread is None:
             self._thread = Thread(target=self._run, name="logind", daemon=True)
             self._thread.start()
         if self._problem is not None:
@@ -71,12 +74,12 @@ class Unlocks:
             time.sleep(_RETRY)
 
     def _set_problem(self, problem: str) -> None:
-        if self._wanted and not problem and self._problem != "":
+        if self.is_on and not problem and self._problem != "":
             self._status.log("info", "watching logind for an unlock or a login")
         self._problem = problem
 
     def _returned(self, reason: str) -> None:
-        if self._wanted:
+        if self.is_on:
             self._submit(reason, "")
             self._status.matches += 1
             self._status.log("info", reason)

@@ -1,5 +1,6 @@
 """Matches the programs of this host: those that start, and those that already run."""
 
+import functools
 import time
 from collections.abc import Callable
 from datetime import UTC, datetime
@@ -9,18 +10,22 @@ from typing import Final, NoReturn
 import attrs
 
 from fivespot.adapters.node.detector import Choice, Detector, open_detector
+from fivespot.adapters.node.processor_time import processor_times
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.agent.lists import FileList, NodeList
+from fivespot.agent.load import Load
 from fivespot.agent.presence import OwnerPresence
 from fivespot.agent.settings import NothingToMatch, UnusableConfig
 from fivespot.agent.status import Status
+from fivespot.agent.trigger_source import TriggerSource
 from fivespot.agent.unlocks import Unlocks
 from fivespot.core.agent.config.digest import list_digest
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.matching.match import Hit, Matcher
 from fivespot.core.agent.matching.proc_events import EventsLost
 from fivespot.core.agent.owner.presence import Sign
-from fivespot.core.protocol.duties import UNLOCK, Trigger
+from fivespot.core.agent.resources.weights import OWNER_GROUP
+from fivespot.core.protocol.duties import LOAD, UNLOCK, Trigger
 from fivespot.core.protocol.heartbeat import Heartbeat
 from fivespot.core.protocol.request import reason_of_program
 from fivespot.core.text import one_line
@@ -31,8 +36,6 @@ _SCAN: Final = 15.0
 """Seconds between two scans of all processes. They find programs that change their name after the start."""
 _RETRY: Final = 300.0
 """Seconds between two tries to use the kernel's events instead of polling."""
-_SOURCES: Final = {UNLOCK: Unlocks}
-"""The class that notices each trigger."""
 
 
 @attrs.define(eq=False, repr=False, slots=False)
@@ -49,6 +52,7 @@ class Watcher:
         newly_armed: when it is set, the programs that already run have to be submitted again.
         presence: gets each match, and the signs of the owner once a second.
         ticked: is called after that.
+        load_cgroups: the owner's control groups, as for `processor_times`.
 
     Raises:
         UnusableConfig: a file cannot be used, or matches nothing. A Node may get its list later.
@@ -64,6 +68,7 @@ class Watcher:
     _newly_armed: Event
     presence: OwnerPresence
     _ticked: Callable[[], None]
+    _load_cgroups: str = OWNER_GROUP
 
     def __attrs_post_init__(self) -> None:
         self._itself = self._procfs.itself()
@@ -82,7 +87,10 @@ class Watcher:
         self.config = self.source.load() if isinstance(self.source, FileList) else self._load()
         self._matcher = Matcher(self.config)
         self._detector = self._open()
-        self.sources = {trigger: source(self._report, self._status) for trigger, source in _SOURCES.items()}
+        self.sources: dict[Trigger, TriggerSource] = {
+            UNLOCK: Unlocks(self._report, self._status),
+            LOAD: Load(functools.partial(processor_times, self._load_cgroups), self._status),
+        }
         self._working: dict[Trigger, bool] = {}
         """Whether each trigger's source worked at the last tick. One that is off, or starts, is missing."""
         self._lasting: list[str] = []
@@ -94,6 +102,11 @@ class Watcher:
     def stalled_for(self) -> float:
         """Seconds since the last step, without suspends. A read in /proc or on dead NFS can hang."""
         return time.monotonic() - self._stepped_at
+
+    @property
+    def triggers(self) -> tuple[Trigger, ...]:
+        """The triggers that the list or the Node asks for."""
+        return tuple(it for it, source in self.sources.items() if source.is_on or it in self.config.triggers)
 
     def run(self) -> NoReturn:
         """Watch until an exception, such as the SystemExit of a signal."""
@@ -120,7 +133,7 @@ class Watcher:
         self._status.problem("processes", self._hidden)
         # With `awayFor`, a state counts like a program that runs: its beginning may have been missed.
         for source in self.sources.values():
-            if self.presence.is_asked and (why := source.lasting_reason):
+            if why := source.lasting_reason:
                 self._report(why, "")
 
     def _scan_next(self) -> None:
@@ -130,12 +143,12 @@ class Watcher:
             self._reported &= self._found
             self._running &= self._found
             # A heartbeat that says nothing about a trigger would look like that of an older agent.
-            connecting = any(it not in self._working for it in self.config.triggers)
+            connecting = any(it not in self._working for it in self.triggers)
             # A heartbeat for the previous list would open a plain Node.
             outdated = self.source.stamp() != self._stamp
             if not (connecting or outdated or self._procfs.hidden_problem()):
-                failed = frozenset([it for it in self.config.triggers if not self._working[it]])
-                working = frozenset(self.config.triggers) - failed
+                failed = frozenset([it for it in self.triggers if not self._working[it]])
+                working = frozenset(self.triggers) - failed
                 self._scanned(Heartbeat(digest=list_digest(self.config), fulfilled=working, failed=failed))
 
     def _step(self) -> None:
@@ -167,11 +180,11 @@ class Watcher:
             self._replace_detector()
         self._reload()
         for trigger, source in self.sources.items():
-            source.turn(on=trigger in self.config.triggers)
+            source.turn(self.presence.node, listed=trigger in self.config.triggers)
         problems = {trigger: source.problem for trigger, source in self.sources.items()}
         before = self._working, self._lasting
         self._working = {it: not why for it, why in problems.items() if why is not None}
-        self._lasting = [it.lasting_reason for it in self.sources.values() if self.presence.is_asked]
+        self._lasting = [it.lasting_reason for it in self.sources.values()]
         if self._newly_armed.is_set():
             self._newly_armed.clear()
             self._reported.clear()

@@ -185,6 +185,8 @@ def _as_lines(explained: Explanation, timezone: str, warnings: Sequence[str]) ->
 def _agent(explained: Explanation) -> Iterator[str]:
     yield from (f'"{program.entry}" {program.reason}' for program in explained.programs)
     yield from events_of(explained.triggers)
+    if explained.on_load is not None:
+        yield f"onLoad: the load is high above {explained.on_load} cores"
     if explained.away_for is not None:
         yield f"awayFor: the Node opens only when the owner has been away for {explained.away_for.text}"
     if explained.keep_awake:
@@ -335,7 +337,7 @@ def _as_json(explained: Explanation) -> dict[str, object]:
             {"entry": program.entry, "list": program.destination.value, "pattern": program.pattern}
             for program in explained.programs
         ],
-        **{trigger.field: True for trigger in explained.triggers},
+        **{trigger.field: getattr(explained, trigger.key) for trigger in explained.triggers},
         **({AWAY_FOR.field: explained.away_for.text} if explained.away_for else {}),
         **({KEEP_AWAKE.field: True} if explained.keep_awake else {}),
         **({WAKE_UP.field: True} if explained.wake_up else {}),

@@ -22,8 +22,9 @@ from fivespot.cli.output import echo_manifests, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core import zones
 from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.api.cores import cores_in
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, TRIGGERS, WAKE_UP
+from fivespot.core.protocol.duties import AWAY_FOR, FLAG_TRIGGERS, KEEP_AWAKE, LOAD, TRIGGERS, WAKE_UP
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.inventory.choice import names_in
@@ -39,7 +40,13 @@ from fivespot.core.tools.inventory.pattern import (
     with_value,
     without_state,
 )
-from fivespot.core.tools.inventory.reclaim import agent_note, duration_text, rejoin_field, with_reclaim
+from fivespot.core.tools.inventory.reclaim import (
+    agent_note,
+    duration_text,
+    rejoin_field,
+    waits_for_owner,
+    with_reclaim,
+)
 from fivespot.core.tools.inventory.reservation import DISK, MEMORY, SIZE, with_reservation
 from fivespot.core.tools.inventory.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
 from fivespot.core.tools.inventory.spelling import label_key
@@ -58,6 +65,7 @@ _ONLY_WITH_SHEET: Final = {
 _ONLY_WITH_NODES: Final = {
     "programs": "a sheet has the column programs",
     "away_for": "with Cluster API, no agent can report between two loans; use --nodes, or --rejoin instead",
+    "on_load": "it needs --away-for, and so a plain Node; use --nodes",
     "wake_up": "with Cluster API, no agent can set a timer between two loans; use --nodes, or --keep-awake",
     **dict.fromkeys(
         ("overwrite", "kubeconfig", "context", "acting_as", "as_group"), "a sheet is read without a cluster"
@@ -100,8 +108,14 @@ def _away_for(_context: click.Context, _option: click.Parameter, span: timedelta
         raise click.BadParameter(error.remedy) from error
 
 
+def _cores(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
+    if text is not None and cores_in(text) is None:
+        raise click.BadParameter(f"{text!r}: write a number of cores above 0, such as 500m, 2 or 1.5")
+    return text
+
+
 def _trigger_options(function: Callable[..., None]) -> Callable[..., None]:
-    for it in reversed(TRIGGERS):
+    for it in reversed(FLAG_TRIGGERS):
         text = f"Give the host back at {it.event}.  [default: that of --like; else no]"
         function = click.option(it.option, it.key, is_flag=True, help=text)(function)
     return function
@@ -137,12 +151,20 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
 )
 @_trigger_options
 @click.option(
+    "--on-load",
+    metavar="CORES",
+    callback=_cores,
+    help="With --nodes: give the host back when its users' programs use more than this many cores, such as "
+    "500m. Needs --away-for, and sets ownerFirst.  [default: that of --like; else no]",
+)
+@click.option(
     "--away-for",
     type=SPAN,
     metavar="DURATION",
     callback=_away_for,
     help="With --nodes: lend a host only when its owner has been away for this long, such as 10m, also after "
-    "a reclaim. Needs --program or --on-unlock.  [default: that of --like; else do not wait]",
+    "a reclaim. Needs --program, --on-unlock or --on-load.  "
+    "[default: that of --like; else do not wait]",
 )
 @click.option(
     "--keep-awake",
@@ -256,7 +278,7 @@ def command(
     allowed: AllowedGroups,
     output: str,
     cluster: ClusterAccess,
-    **triggers: bool,
+    **triggers: bool | str | None,
 ) -> None:
     """Print a schedule, and a machine for each row of a sheet, or for each Node of --nodes.
 
@@ -305,6 +327,8 @@ def command(
         AWAY_FOR.field: away_for,
         KEEP_AWAKE.field: keep_awake or wake_up,
         WAKE_UP.field: wake_up,
+        # Beside busy pods, the owner would not get the load that counts.
+        "ownerFirst": bool(triggers[LOAD.key]),
     }
     if fields := {name: value for name, value in {**rejoin, **asked}.items() if value}:
         pattern = attrs.evolve(pattern, machine=with_reclaim(pattern.machine, fields))
@@ -364,9 +388,11 @@ def _require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
 def _require_agent(pattern: FleetPattern, *, has_programs: bool, give: str) -> None:
     """Refuse the options that need the node agent, if the machines get none."""
     given = click.get_current_context().params
+    if given[LOAD.key] and not waits_for_owner(pattern.machine):
+        raise click.UsageError("--on-load needs --away-for: for how long the load has to be low, such as 10m")
     for option in ("--away-for", "--keep-awake", "--wake-up"):
         if given[option[2:].replace("-", "_")] and not agent_note(pattern.machine, has_programs=has_programs):
-            others = " or ".join(it.option for it in TRIGGERS)
+            others = " or ".join(it.option for it in FLAG_TRIGGERS)
             raise click.UsageError(
                 f"{option} needs the node agent, which watches for the owner: add {give} or {others}"
             )

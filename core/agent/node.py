@@ -57,6 +57,7 @@ class NodeState:
         hold: the cause of the hold that keeps it closed.
         has_pods: whether pods of borrowers run there although it is closed.
         away_for: `spec.reclaim.awayFor` of its machine.
+        load_limit: `spec.reclaim.onLoad`, in cores.
         skew: how far the API server's clock is ahead of the host's.
         wanted_until, kept_until, awake_until, wake_at: the instants in these marks, by the host's clock.
     """
@@ -78,6 +79,7 @@ class NodeState:
     hold: Cause | None = None
     has_pods: bool = False
     away_for: Duration | None = None
+    load_limit: float | None = None
     skew: timedelta = timedelta()
     wanted_until: datetime | None = None
     kept_until: datetime | None = None
@@ -145,6 +147,7 @@ def node_state(
         hold=_cause_of_hold(marks.annotations[RECLAIM_HOLD]) if RECLAIM_HOLD in marks.annotations else None,
         has_pods=keys.HAS_PODS.on(marks) == "true",
         away_for=keys.AWAY_FOR.on(marks),
+        load_limit=keys.ON_LOAD.on(marks),
         skew=skew,
         wanted_until=on_host(keys.WANTED_UNTIL.on(marks)),
         kept_until=on_host(keys.KEPT_UNTIL.on(marks)),

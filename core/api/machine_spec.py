@@ -8,6 +8,7 @@ from typing import Any, Final
 
 import attrs
 
+from fivespot.core.api import cores
 from fivespot.core.api.allowed import GROUP_PATTERN, VERSION_PATTERN
 from fivespot.core.api.common import (
     KEY_PREFIX_LENGTH,
@@ -206,6 +207,13 @@ class Rejoin(TextEnum):
         remedy="the host would fall asleep again under its pods; set keepAwake: true, or remove wakeUp",
         field="wakeUp",
     ),
+    Rule(
+        cel="!has(self.onLoad) || has(self.awayFor)",
+        holds=lambda value: value.get("onLoad") is None or value.get("awayFor") is not None,
+        states="needs `awayFor`",
+        remedy="set awayFor, such as 10m: it says for how long the load has to be low before the next loan",
+        field="onLoad",
+    ),
 )
 @attrs.frozen(kw_only=True)
 class ReclaimPolicy:
@@ -223,12 +231,12 @@ class ReclaimPolicy:
     )
     owner_first: bool | None = prop(
         "true: while the host is lent, its own processes get processor time, disk and memory before the "
-        "pods. Needs killIfCommands or onUnlock.",
+        "pods. Needs killIfCommands, onUnlock or onLoad.",
         default=None,
     )
     require_agent: bool | None = prop(
         "true: the Node takes no new pods while the condition AgentReady is not True. "
-        "Needs killIfCommands or onUnlock. "
+        "Needs killIfCommands, onUnlock or onLoad. "
         "The kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.",
         default=None,
     )
@@ -237,15 +245,21 @@ class ReclaimPolicy:
         "cluster at once. The host needs logind. Like killIfCommands, this installs the node agent.",
         default=None,
     )
+    on_load: str | None = prop(
+        "When the owner's processes have used more than this many cores over 30 seconds, the machine leaves "
+        "the cluster at once. Needs awayFor. Like killIfCommands, this installs the node agent.",
+        default=None,
+        bounds=Bounds(pattern=cores.PATTERN, max_length=8, remedy=cores.REMEDY),
+    )
     away_for: Duration | None = prop(
         "The Node opens only when the owner has been away for this long: no program of killIfCommands has "
-        "run and, with onUnlock, no desktop was unlocked. That also ends the hold of such a reclaim. "
-        "Less than 10s counts as 10s. Needs spec.node, and killIfCommands or onUnlock.",
+        "run, with onUnlock no desktop was unlocked, and with onLoad the load was low. That also ends the "
+        "hold of such a reclaim. Less than 10s counts as 10s. Needs spec.node, and one of these three.",
         default=None,
     )
     keep_awake: bool | None = prop(
         "true: the host does not sleep from the beginning of a loan to the end of its drain, unless it runs "
-        "on battery or its lid is closed. The host needs logind. Needs killIfCommands or onUnlock.",
+        "on battery or its lid is closed. The host needs logind. Needs killIfCommands, onUnlock or onLoad.",
         default=None,
     )
     wake_up: bool | None = prop(
@@ -263,12 +277,14 @@ def _needs_agent(field: str, *, is_flag: bool = True) -> Rule:
         has_agent = spec.get("killIfCommands") or any(reclaim.get(it.field) for it in TRIGGERS)
         return not reclaim.get(field) or bool(has_agent)
 
-    is_true = f" && self.reclaim.{field}" if is_flag else ""
+    def is_set(name: str, *, is_flag: bool) -> str:
+        return f"has(self.reclaim.{name})" + f" && self.reclaim.{name}" * is_flag
+
     return Rule(
         cel=(
-            f"!(has(self.reclaim) && has(self.reclaim.{field}){is_true}) || "
+            f"!(has(self.reclaim) && {is_set(field, is_flag=is_flag)}) || "
             "(has(self.killIfCommands) && size(self.killIfCommands) > 0) || "
-            + " || ".join(f"(has(self.reclaim.{it.field}) && self.reclaim.{it.field})" for it in TRIGGERS)
+            + " || ".join(f"({is_set(it.field, is_flag=not it.mark)})" for it in TRIGGERS)
         ),
         holds=holds,
         states="needs " + " or ".join(f"`{name}`" for name in AGENT_FIELDS.split(" or ")),
@@ -439,6 +455,11 @@ class ScheduledMachineSpec:
     def triggers(self) -> tuple[Trigger, ...]:
         """What requests the machine back beside `killIfCommands`."""
         return tuple([it for it in TRIGGERS if getattr(self.reclaim, it.key)]) if self.reclaim else ()
+
+    @property
+    def trigger_marks(self) -> dict[str, str | None]:
+        """The value of each trigger that has one, by its annotation; None if it is off."""
+        return {it.mark: getattr(self.reclaim, it.key, None) for it in TRIGGERS if it.mark}
 
     @property
     def has_agent(self) -> bool:

@@ -271,6 +271,9 @@ AGENT_OUTDATED: Final = _reason("AgentOutdated", _FAULT,
 AGENT_WITHOUT_LOGIND: Final = _reason("AgentWithoutLogind", _FAULT,
     "the node agent cannot reach logind, or gets no sleep lock from it; the message names the field",
     "on the host, run `systemctl status dbus systemd-logind` and `5spot-agent check`")
+AGENT_WITHOUT_LOAD: Final = _reason("AgentWithoutLoad", _FAULT,
+    "the node agent cannot read the processor time of the owner's control groups, for `spec.reclaim.onLoad`",
+    "on the host, `5spot-agent check` names the group and the remedy")
 
 # `doctor` repeats the dry run, and fails if its own result keeps the machine from joining.
 DRY_RUN_REFUSED: Final = _reason("DryRunRefused", _FAULT,

@@ -8,6 +8,8 @@ from typing import Final
 
 import attrs
 
+from fivespot.core.names import ON_LOAD
+
 _LOGIND: Final = "on the host, run: systemctl status dbus systemd-logind"
 
 
@@ -20,14 +22,12 @@ class Duty:
         word: in the heartbeat. `no-` in front says that the agent has tried and failed. An agent that
             ignores the field writes neither.
         failure, remedy: what such an agent cannot do, and what a person can do then.
-        essential: whether such an agent is not ready. Otherwise its failure harms no owner and no pod.
     """
 
     field: str
     word: str
     failure: str = ""
     remedy: str = ""
-    essential: bool = True
 
     @property
     def path(self) -> str:
@@ -37,13 +37,14 @@ class Duty:
 
 @attrs.frozen(kw_only=True, cache_hash=True)
 class Trigger(Duty):
-    """An event that requests the machine back, as a listed program does. Its field is true or false.
+    """An event that requests the machine back, as a listed program does.
 
     Attributes:
         key: in `reclaim.toml`, and the name of the attribute of `ReclaimPolicy`.
         reason: its name in the reason of a request (`request.py`).
         event: the trigger in a sentence.
         for_owner, for_owner_if_failed: what `5spot-agent status` says. `{gives}` is a form of the verb.
+        mark: the annotation of a plain Node that has the value of its field; empty if that is true or false.
     """
 
     key: str
@@ -51,10 +52,11 @@ class Trigger(Duty):
     event: str
     for_owner: str
     for_owner_if_failed: str
+    mark: str = ""
 
     @property
     def option(self) -> str:
-        """The option of `5spot-agent install`."""
+        """The option of `5spot init`, and for a flag also that of `5spot-agent install`."""
         return f"--{self.key.replace('_', '-')}"
 
 
@@ -70,7 +72,20 @@ UNLOCK: Final = Trigger(
     "So does unlocking the screen, if your desktop reports its lock.",
     for_owner_if_failed="Unlocking the screen does not give it back now",
 )
-TRIGGERS: Final = (UNLOCK,)
+LOAD: Final = Trigger(
+    field="onLoad",
+    key="on_load",
+    mark=ON_LOAD,
+    word="load",
+    reason="owner-load",
+    event="a high load of the owner",
+    failure="cannot measure the owner's load",
+    remedy="on the host, run: 5spot-agent check",
+    for_owner="A high load of your programs {gives} it back.",
+    for_owner_if_failed="A high load does not give it back now",
+)
+TRIGGERS: Final = (UNLOCK, LOAD)
+FLAG_TRIGGERS: Final = tuple(it for it in TRIGGERS if not it.mark)
 
 # These have no key. The controller asks for them on the Node, so an agent with its own list obeys, too.
 AWAY_FOR: Final = Duty(field="awayFor", word="away-for")
@@ -85,7 +100,6 @@ WAKE_UP: Final = Duty(
     word="wake-up",
     failure="gets no timer from systemd",
     remedy="the host may lack a hardware clock; run `5spot-agent check` there",
-    essential=False,
 )
 
 AGENT_FIELDS: Final = " or ".join(("killIfCommands", *(f"reclaim.{it.field}" for it in TRIGGERS)))

@@ -12,6 +12,7 @@ from typing import Any, Final, Generic, Protocol, TypeVar
 import attrs
 
 from fivespot.core import names
+from fivespot.core.api.cores import cores_in
 from fivespot.core.api.duration import Duration
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import from_seconds, instant_or_none
@@ -107,6 +108,8 @@ LENT_SINCE: Final = Key(names.LENT_SINCE, _ANNOTATION, _CONTROLLER, instant_or_n
     "when the loan of a plain Node began; it stays until the end of the drain")
 AWAY_FOR: Final = Key(names.AWAY_FOR, _ANNOTATION, _CONTROLLER, _duration, _LEAVE,
     "the value of `spec.reclaim.awayFor`")
+ON_LOAD: Final = Key(names.ON_LOAD, _ANNOTATION, _CONTROLLER, cores_in, _LEAVE,
+    "the value of `spec.reclaim.onLoad`")
 WANTED_UNTIL: Final = Key(names.WANTED_UNTIL, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
     "until then, the agent of a plain Node reports if the owner is away")
 HAS_PODS: Final = Key(names.HAS_PODS, _ANNOTATION, _CONTROLLER, str, _LEND | _LEAVE,
@@ -124,7 +127,8 @@ REQUEST: Final = (
         "the time of the request"),
 )
 TABLE: Final[tuple[Key[Any], ...]] = (
-    HEARTBEAT, *REQUEST, KEPT_UNTIL, LENT_SINCE, AWAY_FOR, WANTED_UNTIL, HAS_PODS, AWAKE_UNTIL, WAKE_AT,
+    HEARTBEAT, *REQUEST, KEPT_UNTIL, LENT_SINCE, AWAY_FOR, ON_LOAD, WANTED_UNTIL, HAS_PODS, AWAKE_UNTIL,
+    WAKE_AT,
     Key(names.AGENT_LABEL, _LABEL, _CONTROLLER, str, _LEAVE,
         f"with the value `{names.AGENT_LABEL_VALUE}`, the node agent runs here"),
     Key(names.AGENT_CONFIG, _ANNOTATION, _CONTROLLER, str, _LEAVE,

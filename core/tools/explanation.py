@@ -73,7 +73,7 @@ class Explanation:
         next_transition: when the provider says its answer changes, None when it does not say.
         programs: how the node agent matches each entry of `killIfCommands`.
         triggers: what else makes the agent request the machine back.
-        on_unlock, away_for, keep_awake, wake_up: the fields of `spec.reclaim`.
+        on_unlock, on_load, away_for, keep_awake, wake_up: the fields of `spec.reclaim`.
         hold_ends: when the owner's side ends the hold, in words; empty if it does not.
         notice: the announced end; None without `spec.notice`, or if the machine is not wanted.
         rejoin: `spec.reclaim.rejoin`.
@@ -101,6 +101,7 @@ class Explanation:
     programs: tuple[EntryPattern, ...] = ()
     triggers: tuple[Trigger, ...] = ()
     on_unlock: bool = False
+    on_load: str | None = None
     away_for: Duration | None = None
     keep_awake: bool = False
     wake_up: bool = False
@@ -209,6 +210,7 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
         programs=origins(spec.kill_if_commands or () if spec is not None else ()),
         triggers=triggers,
         on_unlock=UNLOCK in triggers,
+        on_load=spec.reclaim.on_load if spec and spec.reclaim else None,
         away_for=obs.machine.intent.away_for,
         keep_awake=bool(spec and spec.reclaim and spec.reclaim.keep_awake),
         wake_up=bool(spec and spec.reclaim and spec.reclaim.wake_up),

@@ -144,6 +144,8 @@ def test_owner_options_add_to_the_pattern(floors: Floors) -> None:
     added = {"onUnlock": True, "keepAwake": True}
     assert printed(ended)[1]["spec"]["reclaim"] == {**machine["spec"]["reclaim"], **added}
     assert not [word for word in ("reclaim release", "--on-unlock") if word in ended.err]
+    ended = floors.run(f"{DESKS} --overwrite --on-load 1.5 --away-for 10m")
+    assert printed(ended)[1]["spec"]["reclaim"] == {"onLoad": "1.5", "awayFor": "10m", "ownerFirst": True}
     ended = floors.run(f"{DESKS} --overwrite --on-unlock --wake-up")
     assert printed(ended)[1]["spec"]["reclaim"] == {**added, "wakeUp": True}
     assert "a login gives a host back only if" in ended.err
@@ -226,6 +228,9 @@ def test_options_of_the_other_source_are_refused(tmp_path: Path, subtests: pytes
         "--nodes a --rejoin 25h": "at most 24h",
         "--nodes a --away-for 10m": "--away-for needs the node agent",
         "--nodes a --keep-awake": "add --program NAME or --on-unlock",
+        "--nodes a --on-load 500m": "--on-load needs --away-for",
+        "--nodes a --on-load 50% --away-for 1m": "'--on-load': '50%': write a number of cores",
+        "SHEET --cluster c --on-load 1": "--on-load does not work with SHEET",
         "--nodes a --wake-up": "--wake-up needs the node agent",
         "SHEET --cluster c --on-unlock --wake-up": "--wake-up does not work with SHEET",
         "SHEET --cluster c --keep-awake": "add the column programs or --on-unlock",

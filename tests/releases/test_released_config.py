@@ -19,7 +19,7 @@ from fivespot.core.protocol.duties import TRIGGERS
 from tests.support import builders
 
 AGENTS = sorted((Path(__file__).parent / "agents").glob("*.zip"))
-NOT_FLAGS = {"rejoin_after": "1h", "rejoin": "NextWindow", "away_for": "10m"}
+NOT_FLAGS = {"on_load": "500m", "rejoin_after": "1h", "rejoin": "NextWindow", "away_for": "10m"}
 """Each other field of `spec.reclaim` gets true."""
 READ = """
 import json, sys

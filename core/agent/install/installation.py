@@ -12,7 +12,15 @@ from fivespot.core.agent.install.units import follows_node, options_in
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import AGENT_PROGRAM
 
-PASSED_ON: Final = ("skip-host-id-check", "detector", "poll", "metrics-port", "bind-address", "log-format")
+PASSED_ON: Final = (
+    "skip-host-id-check",
+    "detector",
+    "poll",
+    "metrics-port",
+    "bind-address",
+    "log-format",
+    "load-cgroups",
+)
 """The options of `run` that `install` has, too."""
 _KEPT: Final = frozenset({"kubeconfig", "node-name", *PASSED_ON})
 _DETECTOR: Final = frozenset({"detector", "poll"})
@@ -168,7 +176,7 @@ def _list_losses(old: AgentConfig, new: AgentConfig) -> Iterator[str]:
     if old.armed and (added := _beyond(new, old, exception=True)):
         yield f"the agent has new exceptions, which never take the machine back: {added}"
     for it in old.triggers:
-        if it not in new.triggers:
+        if it not in new.triggers and not it.mark:
             yield f"{it.event} no longer takes the machine back; to keep that, add {it.option}"
     if old.scope is Scope.ALL and new.scope is not Scope.ALL:
         yield 'programs in pods no longer take the machine back; to keep that, write scope = "all"'

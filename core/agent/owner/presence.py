@@ -27,6 +27,7 @@ class Sign(Enum):
     CONSOLE = "a user is logged in at the text console, or at a desktop that was started there"
     UNLOCKED = "your desktop is unlocked"
     PROGRAM = "one of your programs runs"
+    LOAD = "your programs keep the processor busy"
     UNKNOWN = "the agent cannot tell now whether you are there"
 
 

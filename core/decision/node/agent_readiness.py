@@ -1,6 +1,6 @@
 """The condition AgentReady, and the taint of `spec.reclaim.requireAgent` (ADR/0048)."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Final
 
@@ -19,10 +19,17 @@ from fivespot.core.decision.plan import ConditionState
 from fivespot.core.instant import later
 from fivespot.core.names import AGENT_TAINT
 from fivespot.core.protocol import keys
+from fivespot.core.protocol.duties import KEEP_AWAKE, LOAD, UNLOCK, Duty
 from fivespot.core.protocol.heartbeat import Answer, Heartbeat
 
+_REASON_OF_FAILURE: Final[Mapping[Duty, str]] = {
+    UNLOCK: reasons.AGENT_WITHOUT_LOGIND,
+    KEEP_AWAKE: reasons.AGENT_WITHOUT_LOGIND,
+    LOAD: reasons.AGENT_WITHOUT_LOAD,
+}
+"""The duties without which an agent is not ready. The failure of another harms no owner and no pod."""
 AGENT_PROBLEMS: Final = frozenset(
-    {reasons.AGENT_NOT_SEEN, reasons.AGENT_SILENT, reasons.AGENT_OUTDATED, reasons.AGENT_WITHOUT_LOGIND}
+    {reasons.AGENT_NOT_SEEN, reasons.AGENT_SILENT, reasons.AGENT_OUTDATED, *_REASON_OF_FAILURE.values()}
 )
 """The reasons that cause a Warning, and count in the gauge."""
 
@@ -110,9 +117,9 @@ def _by_heartbeat(
         problem = ConditionState("False", reasons.AGENT_OUTDATED, text)
         outdated = _after_start(context, before, starting, problem)
         return Readiness(outdated.condition, min(filter(None, (outdated.until, until)), default=None))
-    if failed := [duty for duty in duties_on(spec, node) if duty.essential and not beat.confirms(duty)]:
+    if failed := [it for it in duties_on(spec, node) if it in _REASON_OF_FAILURE and not beat.confirms(it)]:
         text = messages.agent_fails(node.name, failed[0])
-        return Readiness(ConditionState("False", reasons.AGENT_WITHOUT_LOGIND, text), until)
+        return Readiness(ConditionState("False", _REASON_OF_FAILURE[failed[0]], text), until)
     if beat.answer is Answer.LOCK_UNREPORTED and not context.keeps_host:
         if (warn_at := _lock_overdue_at(context, before)) <= context.now:
             text = messages.lock_not_reported(node.name)

@@ -102,7 +102,7 @@ def agent_outdated(node: str) -> str:
 
 def agent_ignores(node: str, duty: Duty) -> str:
     too_old = f"too old for {duty.path} and needs an upgrade"
-    if not isinstance(duty, Trigger):
+    if not isinstance(duty, Trigger) or duty.mark:
         return f"the node agent on Node {node} is {too_old}"
     return (
         f"the node agent on Node {node} does not watch for {duty.event}: it has a list of its own without "

@@ -34,6 +34,8 @@ def marks_for(context: ReconcileContext, node: NodeView, step: NodeStep) -> dict
     away_for, kept_until = context.machine.intent.away_for, context.facts.need.host.kept_until
     text, question = away_for.text if away_for else None, _question(context, node)
     marks = {names.AWAY_FOR: text, names.WANTED_UNTIL: question}
+    if (spec := context.machine.spec) is not None:
+        marks |= spec.trigger_marks
     if kept_until is None:
         marks[names.KEPT_UNTIL] = None
     beat = keys.HEARTBEAT.on(node) or Heartbeat()

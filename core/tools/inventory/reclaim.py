@@ -74,7 +74,7 @@ def hold_notes(machine: Mapping[str, Any]) -> list[str]:
     by_hand = "follows the rule to rejoin instead" if rejoins else stays
     return [
         opens,
-        *[blind] * (not reclaim.get(UNLOCK.field)),
+        *[blind] * (not any(reclaim.get(it.field) for it in TRIGGERS)),
         f"a machine that is reclaimed by hand {by_hand}",
     ]
 

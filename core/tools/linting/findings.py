@@ -30,7 +30,7 @@ from fivespot.core.tools.linting.composites import composite_pitfalls
 from fivespot.core.tools.linting.embedded import pitfalls
 from fivespot.core.tools.linting.hours_left import unknown_hours
 from fivespot.core.tools.linting.queries import query_advice
-from fivespot.core.tools.linting.reservation import memory_advice
+from fivespot.core.tools.linting.reservation import load_advice, memory_advice
 from fivespot.core.tools.linting.startup_taint import closed_taint_advice, startup_taint_pitfalls
 from fivespot.core.tools.linting.timing import timing_pitfalls
 from fivespot.core.tools.simulation.schedules import Providers, answer_in
@@ -250,6 +250,8 @@ def _embedded(fleet: Fleet) -> Iterator[Finding]:
             yield _advice(machine, found.field, found.value, text)
         if text := closed_taint_advice(spec):
             yield _advice(machine, "spec.reclaim.requireAgent", None, text, Level.NOTE)
+        if text := load_advice(spec):
+            yield _advice(machine, "spec.reclaim.onLoad", None, text)
         if text := memory_advice(spec):
             yield _advice(machine, "spec.node" if spec.node else "spec.bootstrapSpec", None, text, Level.NOTE)
 

@@ -16,6 +16,13 @@ def reserves_memory(bootstrap: object) -> bool:
     return _MEMORY.search(str(bootstrap).replace("\\n", " ")) is not None
 
 
+def load_advice(spec: ScheduledMachineSpec) -> str:
+    """Return the warning for a machine whose pods can hide the load of its owner; empty for all others."""
+    if spec.reclaim is None or spec.reclaim.on_load is None or spec.reclaim.owner_first:
+        return ""
+    return "beside busy pods, the owner's programs may never get this many cores; set spec.reclaim.ownerFirst"
+
+
 def memory_advice(spec: ScheduledMachineSpec) -> str:
     """Return the note for a machine that has an owner and no protection; empty for all others.
 

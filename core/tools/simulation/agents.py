@@ -7,13 +7,14 @@ import attrs
 
 from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.config.file import parse
+from fivespot.core.agent.owner.load import BUSY
 from fivespot.core.agent.owner.presence import answer, needed_absence
 from fivespot.core.decision.observation import AgentConfigView, NodeView
 from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.instant import later
 from fivespot.core.names import AGENT_HEARTBEAT, AWAKE_UNTIL, RECLAIM_REQUESTED, WAKE_AT, WANTED_UNTIL
 from fivespot.core.protocol import keys
-from fivespot.core.protocol.duties import KEEP_AWAKE, UNLOCK, WAKE_UP
+from fivespot.core.protocol.duties import KEEP_AWAKE, LOAD, UNLOCK, WAKE_UP
 from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
 from fivespot.core.protocol.request import reason_of_program, reason_of_trigger, request_annotations
 
@@ -75,8 +76,10 @@ def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwn
     """Return why an agent requests its machine back now; empty if it does not."""
     if not owner.presences or is_closed(node) or RECLAIM_REQUESTED in node.annotations:
         return ""
-    if parse(config.text.encode()).patterns:
+    if (listed := parse(config.text.encode())).patterns:
         return reason_of_program("a listed program")
+    if listed.triggers == (LOAD,):
+        return BUSY
     # Without `awayFor`, an agent reports an unlock only when it happens.
     noticed = owner.arrived_at == now or WANTED_UNTIL in node.annotations
     return reason_of_trigger(UNLOCK, "unlock") if noticed else ""

@@ -24,7 +24,7 @@ SAME_IN_EACH_WINDOW: Final = (
     ),
     "priority", "gracefulShutdownTimeout", "nodeDrainTimeout", "onDrainTimeout", "killIfCommands",
     "reclaim.rejoinAfter", "reclaim.rejoin", "reclaim.ownerFirst", "reclaim.requireAgent", "reclaim.onUnlock",
-    "reclaim.keepAwake", "reclaim.wakeUp", "reclaim.awayFor",
+    "reclaim.keepAwake", "reclaim.wakeUp", "reclaim.awayFor", "reclaim.onLoad",
     "nodeTaints.key", "nodeTaints.value", "nodeTaints.effect",
     "kubeconfigSecretRef.name", "kubeconfigSecretRef.key",
 )  # fmt: skip

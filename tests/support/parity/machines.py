@@ -614,6 +614,10 @@ _accepts("wakeUp", _WAKE, True, False, also={**_WITH_GAME, **_AWAKE})
 _accepts("wakeUp turned off", _WAKE, False)
 _refuses("wakeUp without keepAwake", _WAKE, True, also=_WITH_GAME)
 _refuses("wakeUp with Cluster API", _WAKE, True, also={"spec.killIfCommands": ["steam"], **_AWAKE})
+_LOAD, _WAITS = "spec.reclaim.onLoad", {**WITH_NODE, _AWAY: "10m"}
+_accepts("onLoad alone gives an agent", _LOAD, "500m", "2", "1.5", "0.05", "999999m", also=_WAITS)
+_refuses("onLoad that is none", _LOAD, "", "0", "0m", "0.0", "-1", "1e3", "50%", "2\n", 2, True, also=_WAITS)
+_refuses("onLoad without awayFor", _LOAD, "500m", also=WITH_NODE)
 _refuses("awayFor that is none", _AWAY, "", "10", "25h", "1h30m", 600, True, also=_WITH_GAME)
 _refuses("awayFor with Cluster API", _AWAY, "10m", "0s", also={"spec.killIfCommands": ["steam"]})
 for _what, _agent in (

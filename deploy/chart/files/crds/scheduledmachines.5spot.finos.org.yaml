@@ -367,16 +367,21 @@ spec:
                     enum:
                     - NextWindow
                   ownerFirst:
-                    description: 'true: while the host is lent, its own processes get processor time, disk and memory before the pods. Needs killIfCommands or onUnlock.'
+                    description: 'true: while the host is lent, its own processes get processor time, disk and memory before the pods. Needs killIfCommands, onUnlock or onLoad.'
                     type: boolean
                   requireAgent:
-                    description: 'true: the Node takes no new pods while the condition AgentReady is not True. Needs killIfCommands or onUnlock. The kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.'
+                    description: 'true: the Node takes no new pods while the condition AgentReady is not True. Needs killIfCommands, onUnlock or onLoad. The kubelet has to register with the taint 5spot.finos.org/agent-not-ready:NoSchedule.'
                     type: boolean
                   onUnlock:
                     description: 'true: when a person unlocks the screen or logs in at a desktop session, the machine leaves the cluster at once. The host needs logind. Like killIfCommands, this installs the node agent.'
                     type: boolean
+                  onLoad:
+                    description: When the owner's processes have used more than this many cores over 30 seconds, the machine leaves the cluster at once. Needs awayFor. Like killIfCommands, this installs the node agent.
+                    type: string
+                    pattern: ^([1-9][0-9]{0,5}m|[1-9][0-9]{0,2}([.][0-9]{1,3})?|0[.]0{0,2}[1-9][0-9]{0,2})$
+                    maxLength: 8
                   awayFor:
-                    description: 'The Node opens only when the owner has been away for this long: no program of killIfCommands has run and, with onUnlock, no desktop was unlocked. That also ends the hold of such a reclaim. Less than 10s counts as 10s. Needs spec.node, and killIfCommands or onUnlock.'
+                    description: 'The Node opens only when the owner has been away for this long: no program of killIfCommands has run, with onUnlock no desktop was unlocked, and with onLoad the load was low. That also ends the hold of such a reclaim. Less than 10s counts as 10s. Needs spec.node, and one of these three.'
                     type: string
                     pattern: ^[0-9]{1,8}[smh]$
                     maxLength: 9
@@ -384,7 +389,7 @@ spec:
                     - rule: '!self.matches(''^[0-9]{1,8}[smh]$'') || duration(self) <= duration(''24h'')'
                       message: write a whole number and one of s, m, h, at most 24h, such as 90s, 5m or 2h
                   keepAwake:
-                    description: 'true: the host does not sleep from the beginning of a loan to the end of its drain, unless it runs on battery or its lid is closed. The host needs logind. Needs killIfCommands or onUnlock.'
+                    description: 'true: the host does not sleep from the beginning of a loan to the end of its drain, unless it runs on battery or its lid is closed. The host needs logind. Needs killIfCommands, onUnlock or onLoad.'
                     type: boolean
                   wakeUp:
                     description: 'true: a timer on the host ends its sleep in time for the next loan, and the host stays awake until its Node opens. Needs spec.node and keepAwake.'
@@ -396,6 +401,9 @@ spec:
                 - rule: '!(has(self.wakeUp) && self.wakeUp) || (has(self.keepAwake) && self.keepAwake)'
                   message: 'the host would fall asleep again under its pods; set keepAwake: true, or remove wakeUp'
                   fieldPath: .wakeUp
+                - rule: '!has(self.onLoad) || has(self.awayFor)'
+                  message: 'set awayFor, such as 10m: it says for how long the load has to be low before the next loan'
+                  fieldPath: .onLoad
               notice:
                 description: This long before its announced end, the Node gets the taint 5spot.finos.org/leaving:NoSchedule. From its join, it has that end in the label 5spot.finos.org/leaves-at.
                 type: string
@@ -486,17 +494,17 @@ spec:
             required:
             - schedule
             x-kubernetes-validations:
-            - rule: '!(has(self.reclaim) && has(self.reclaim.ownerFirst) && self.reclaim.ownerFirst) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock)'
-              message: ownerFirst needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock, or remove ownerFirst
+            - rule: '!(has(self.reclaim) && has(self.reclaim.ownerFirst) && self.reclaim.ownerFirst) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock) || (has(self.reclaim.onLoad))'
+              message: ownerFirst needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock or spec.reclaim.onLoad, or remove ownerFirst
               fieldPath: .reclaim.ownerFirst
-            - rule: '!(has(self.reclaim) && has(self.reclaim.requireAgent) && self.reclaim.requireAgent) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock)'
-              message: requireAgent needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock, or remove requireAgent
+            - rule: '!(has(self.reclaim) && has(self.reclaim.requireAgent) && self.reclaim.requireAgent) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock) || (has(self.reclaim.onLoad))'
+              message: requireAgent needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock or spec.reclaim.onLoad, or remove requireAgent
               fieldPath: .reclaim.requireAgent
-            - rule: '!(has(self.reclaim) && has(self.reclaim.keepAwake) && self.reclaim.keepAwake) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock)'
-              message: keepAwake needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock, or remove keepAwake
+            - rule: '!(has(self.reclaim) && has(self.reclaim.keepAwake) && self.reclaim.keepAwake) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock) || (has(self.reclaim.onLoad))'
+              message: keepAwake needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock or spec.reclaim.onLoad, or remove keepAwake
               fieldPath: .reclaim.keepAwake
-            - rule: '!(has(self.reclaim) && has(self.reclaim.awayFor)) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock)'
-              message: awayFor needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock, or remove awayFor
+            - rule: '!(has(self.reclaim) && has(self.reclaim.awayFor)) || (has(self.killIfCommands) && size(self.killIfCommands) > 0) || (has(self.reclaim.onUnlock) && self.reclaim.onUnlock) || (has(self.reclaim.onLoad))'
+              message: awayFor needs the node agent; list the owner's programs in spec.killIfCommands, set spec.reclaim.onUnlock or spec.reclaim.onLoad, or remove awayFor
               fieldPath: .reclaim.awayFor
             - rule: '!(has(self.reclaim) && has(self.reclaim.awayFor)) || has(self.node)'
               message: with Cluster API, no agent can report between two loans; lend the host with spec.node, or use spec.reclaim.rejoin instead of awayFor

@@ -1,0 +1,59 @@
+"""Reads how much processor time control groups have used, with cgroup v1 or v2."""
+
+from contextlib import suppress
+from pathlib import Path
+from typing import Final
+
+from fivespot.core.errors import FivespotError
+
+MOUNT: Final = Path("/sys/fs/cgroup")
+_COUNTERS: Final = (
+    # The hierarchy, the file, what stands before the number, and the units of a second.
+    ("", "cpu.stat", "usage_usec ", 1e6),
+    ("unified", "cpu.stat", "usage_usec ", 1e6),
+    ("cpuacct", "cpuacct.usage", "", 1e9),
+)
+"""cgroup v2 counts in each group, also beside v1. v1 has a group only if systemd counts for it."""
+
+
+def processor_times(patterns: str, mount: Path = MOUNT) -> dict[str, float]:
+    """Return the seconds of each group that matches, without those inside another, and without pods.
+
+    `patterns` has paths from the top of the hierarchy, with commas between them. `*` is a wildcard.
+
+    Raises:
+        FivespotError: no group matches, or one has no counter.
+    """
+    found: dict[Path, float] = {}
+    for pattern in filter(None, (it.strip("/ ") for it in patterns.split(","))):
+        times = next(filter(None, (_times(mount / top, pattern, *how) for top, *how in _COUNTERS)), {})
+        if not times and _groups(mount / "systemd", pattern):
+            raise FivespotError(
+                f"the kernel counts no processor time for {pattern}; "
+                f"run `systemctl set-property {Path(pattern).name} CPUAccounting=yes`"
+            )
+        found |= times
+    if not found:
+        raise FivespotError(
+            f"there is no control group {patterns} in {mount}; correct --load-cgroups, "
+            "or install the agent as a service: a pod does not see the groups of its host"
+        )
+    return {str(group): it for group, it in found.items() if found.keys().isdisjoint(group.parents)}
+
+
+def _times(top: Path, pattern: str, name: str, before: str, units: float) -> dict[Path, float]:
+    found = {}
+    for group in _groups(top, pattern):
+        # A group may end while it is read.
+        with suppress(OSError, ValueError, StopIteration):
+            line = next(it for it in (top / group / name).read_text().splitlines() if it.startswith(before))
+            found[group] = int(line.removeprefix(before)) / units
+    return found
+
+
+def _groups(top: Path, pattern: str) -> list[Path]:
+    try:
+        groups = [it.relative_to(top) for it in top.glob(pattern)]
+    except (OSError, ValueError, LookupError):
+        return []
+    return [it for it in groups if not any(part.startswith(("kubepods", "..")) for part in it.parts)]

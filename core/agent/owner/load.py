@@ -1,0 +1,66 @@
+"""`spec.reclaim.onLoad` on the host: the owner is there while the owner's control groups are busy.
+
+The load is that of these groups, never the host's less the pods'. A difference would count the kubelet, and
+a borrower's Docker, as the owner.
+"""
+
+from collections.abc import Mapping
+from typing import Final
+
+import attrs
+
+from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.protocol import duties
+from fivespot.core.protocol.request import reason_of_trigger
+
+WINDOW: Final = 30
+"""Seconds over which the load is averaged."""
+BUSY: Final = reason_of_trigger(duties.LOAD, "busy")
+"""The reason of a request. It has no number, since everyone who can read the Node sees it."""
+
+
+@attrs.frozen
+class Usage:
+    """The recent processor time of the owner's groups, in seconds.
+
+    Attributes:
+        counters: of each group at the last reading.
+        totals: the time of each reading, and what all groups have used from the first reading until then.
+            Only the first one may be older than the window.
+    """
+
+    counters: Mapping[str, float] = attrs.Factory(dict)
+    totals: tuple[tuple[float, float], ...] = ()
+
+    def after(self, now: float, counters: Mapping[str, float]) -> "Usage":
+        """Return the usage with another reading. A group that is new, or made anew, counts from now on."""
+        used = sum(max(0.0, it - self.counters.get(group, it)) for group, it in counters.items())
+        totals = (*self.totals, (now, used + (self.totals[-1][1] if self.totals else 0.0)))
+        older = sum(at <= now - WINDOW for at, _ in totals)
+        return Usage(counters, totals[max(0, older - 1) :])
+
+    @property
+    def seconds(self) -> float:
+        """The time that the readings cover."""
+        return self.totals[-1][0] - self.totals[0][0] if self.totals else 0.0
+
+    @property
+    def used(self) -> float:
+        """What the groups have used in that time."""
+        return self.totals[-1][1] - self.totals[0][1] if self.totals else 0.0
+
+    @property
+    def cores(self) -> float:
+        """The average load of the window. The time before the first reading counts as idle."""
+        return self.used / max(self.seconds, WINDOW)
+
+    def sign(self, limit: float) -> Sign | None:
+        """Return why the owner may be there; None if a whole window was quiet."""
+        if self.cores > limit:
+            return Sign.LOAD
+        return Sign.UNKNOWN if self.seconds < WINDOW else None
+
+
+def load_text(cores: float, seconds: float, limit: float) -> str:
+    """Return the present load beside its limit."""
+    return f"{cores:.2f} cores over the last {seconds:.0f} s; the limit is {limit:g}"

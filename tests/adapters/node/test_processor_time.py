@@ -1,0 +1,56 @@
+"""The processor time of control groups, in folders as cgroup v1 and v2 have them, and in this kernel's."""
+
+import os
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from fivespot.adapters.node.processor_time import MOUNT, processor_times
+from fivespot.core.errors import FivespotError
+from tests.adapters.node.started import unique
+
+V2, BOTH, V1 = "", "unified", "cpuacct"
+
+
+def groups(mount: Path, top: str, seconds: dict[str, int]) -> Path:
+    for group, used in seconds.items():
+        (folder := mount / top / group).mkdir(parents=True, exist_ok=True)
+        if top == V1:
+            (folder / "cpuacct.usage").write_text(f"{used * 10**9}\n")
+        else:
+            (folder / "cpu.stat").write_text(f"usage_usec {used * 10**6}\nuser_usec 1\nsystem_usec 2\n")
+    return mount
+
+
+@pytest.mark.parametrize("top", [V2, BOTH, V1])
+def test_each_named_group_counts_once_and_no_pod(tmp_path: Path, top: str) -> None:
+    docker = "system.slice/docker-1.scope"
+    others = {"user.slice/user-7.slice": 2, "system.slice/kubelet.service": 8, "kubepods.slice": 9}
+    mount = groups(tmp_path, top, {"user.slice": 3, docker: 4, **others})
+    assert processor_times("user.slice", mount) == {"user.slice": 3}
+    named = "/user.slice/, user.slice/*,system.slice/docker-*.scope,slurm,kube*,,.."
+    assert processor_times(named, mount) == {"user.slice": 3, docker: 4}
+
+
+def test_missing_counter_is_not_an_idle_owner(tmp_path: Path) -> None:
+    mount = groups(tmp_path, V1, {"docker": 1})
+    with pytest.raises(FivespotError, match="no control group user"):
+        processor_times("user.slice", mount)
+    (mount / "systemd/user.slice").mkdir(parents=True)
+    with pytest.raises(FivespotError, match=r"set-property user.slice CPUAccounting=yes"):
+        processor_times("docker,user.slice", mount)
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(os.geteuid() != 0, reason="a control group needs root")
+@pytest.mark.parametrize("top", [it for it in (V2, BOTH, V1) if (MOUNT / it / "cgroup.procs").exists()])
+def test_kernel_counts_a_busy_process(top: str) -> None:
+    (group := MOUNT / top / unique()).mkdir()
+    try:
+        # The kernel ends the loop after one second of processor time.
+        busy = f"echo $$ >{group}/cgroup.procs; ulimit -t 1; while :; do :; done"
+        subprocess.run(["sh", "-c", busy], check=False)
+        assert processor_times(group.name) == {group.name: pytest.approx(1, abs=0.5)}
+    finally:
+        group.rmdir()

@@ -1,0 +1,51 @@
+"""When the load of the owner's control groups shows the owner."""
+
+import pytest
+
+from fivespot.core.agent.owner.load import WINDOW, Usage
+from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.api.cores import cores_in
+
+
+def signs(*spans: tuple[int, float], limit: float = 0.5) -> list[Sign | None]:
+    """Return the sign after each second of these spans, in which the owner uses so many cores."""
+    usage, counter, found = Usage().after(0, {"user.slice": 1e6}), 1e6, []
+    for cores in (cores for seconds, cores in spans for _ in range(seconds)):
+        counter += cores
+        usage = usage.after(len(found) + 1, {"user.slice": counter})
+        found.append(usage.sign(limit))
+    assert len(usage.totals) <= WINDOW + 1
+    return found
+
+
+def test_owner_is_away_only_after_a_whole_quiet_window() -> None:
+    assert signs((31, 0.4)) == [Sign.UNKNOWN] * 29 + [None] * 2
+
+
+@pytest.mark.parametrize(("cores", "after"), [(8, 2), (1, 16), (0.55, 28)])
+@pytest.mark.parametrize("quiet", [0, 100])
+def test_busy_owner_is_there_within_a_window(cores: float, after: int, quiet: int) -> None:
+    assert signs((quiet, 0), (60, cores)).index(Sign.LOAD) + 1 == quiet + after
+
+
+def test_short_burst_does_not_count_and_a_long_one_ends() -> None:
+    assert Sign.LOAD not in signs((40, 0), (7, 2), (40, 0))
+    assert signs((60, 1), (15, 0))[-2:] == [Sign.LOAD, None]
+
+
+def test_only_the_growth_of_a_known_group_counts() -> None:
+    usage = (
+        Usage().after(0, {"a": 500, "gone": 900, "anew": 700}).after(30, {"a": 503, "new": 800, "anew": 1})
+    )
+    assert usage.cores == pytest.approx(0.1)
+
+
+def test_cores_are_read_as_kubernetes_writes_them() -> None:
+    assert [cores_in(it) for it in ("500m", "2", "0.25", "0", "2\n", "nan")] == [
+        0.5,
+        2,
+        0.25,
+        None,
+        None,
+        None,
+    ]
