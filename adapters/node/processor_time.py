@@ -26,7 +26,8 @@ def processor_times(patterns: str, mount: Path = MOUNT) -> dict[str, float]:
     """
     found: dict[Path, float] = {}
     for pattern in filter(None, (it.strip("/ ") for it in patterns.split(","))):
-        times = next(filter(None, (_times(mount / top, pattern, *how) for top, *how in _COUNTERS)), {})
+        each = (_times(mount / top, pattern, name, before, units) for top, name, before, units in _COUNTERS)
+        times = next(filter(None, each), {})
         if not times and _groups(mount / "systemd", pattern):
             raise FivespotError(
                 f"the kernel counts no processor time for {pattern}; "
