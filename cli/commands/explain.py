@@ -186,7 +186,7 @@ def _agent(explained: Explanation) -> Iterator[str]:
     yield from (f'"{program.entry}" {program.reason}' for program in explained.programs)
     yield from events_of(explained.triggers)
     if explained.on_load is not None:
-        yield f"onLoad: the load is high above {explained.on_load} cores"
+        yield f"onLoad: the limit is {explained.on_load}, in cores over 30 seconds"
     if explained.away_for is not None:
         yield f"awayFor: the Node opens only when the owner has been away for {explained.away_for.text}"
     if explained.keep_awake:
