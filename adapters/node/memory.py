@@ -32,6 +32,7 @@ class MemoryLimits:
         own_pods: the file in which the agent names the Node's own pods.
         mount: where the control groups are mounted.
         proc: where the proc file system is mounted.
+        block: the folder of the block devices in sysfs.
     """
 
     def __init__(
@@ -41,10 +42,15 @@ class MemoryLimits:
         own_pods: Path,
         mount: Path = Path("/sys/fs/cgroup"),
         proc: Path = Path("/proc"),
+        *,
+        block: Path = Path("/sys/block"),
     ) -> None:
         self._groups = MemoryGroups(mount)
         self._cpu = mount if self._groups.is_v2 else mount / "cpu"
         self._state, self._own_pods, self._proc = state, own_pods, proc
+        self._block = block
+        self._zram: list[str] = []
+        """The file `mm_stat` of each zram device that is swap."""
         self._originals = Originals(state / "memory.json")
         self._shortages = {group: Shortage() for group, party in groups.items() if party is Party.PODS}
         self._recent = dict.fromkeys(self._shortages, RecentUse())
@@ -73,6 +79,8 @@ class MemoryLimits:
         own, tops = own_pods_in(kernel_text(self._own_pods)), self._limits(self._shortages)
         wanted: dict[Setting, int] = {}
         self._rooms, self.pause = {}, float("inf")
+        swaps = kernel_text(f"{self._proc}/swaps")
+        self._zram = [f"{self._block}/{name}/mm_stat" for name in memory.zram_swaps(swaps)]
         banned: dict[str, Party] = {}
         for group in self._shortages:
             if self._setting(group) not in tops or (own.closed and not self._has_borrower(group, own)):
@@ -141,9 +149,8 @@ class MemoryLimits:
     def _room(self, group: str, size: int = 0) -> Room:
         if group:
             return Room(size, self._groups.usage(group))
-        return memory.host_room(
-            kernel_text(f"{self._proc}/meminfo"), kernel_text(f"{self._proc}/{_ARCSTATS}")
-        )
+        meminfo, arcstats = kernel_text(f"{self._proc}/meminfo"), kernel_text(f"{self._proc}/{_ARCSTATS}")
+        return memory.host_room(meminfo, arcstats, map(kernel_text, self._zram))
 
     def _has_borrower(self, group: str, own: OwnPods) -> bool:
         pods = self._groups.pods_in(group)

@@ -3,7 +3,8 @@
 All sizes are in bytes. `shortage.py` says which pods give way.
 """
 
-from collections.abc import Callable
+import re
+from collections.abc import Callable, Iterable
 from typing import Final
 
 import attrs
@@ -23,6 +24,8 @@ _KUBELET_LAG: Final = 10.0
 _FASTEST_GROWTH: Final = 8192 * MIB
 """Bytes a second. One thread that fills new memory reaches about a quarter of this."""
 SHORTEST_PAUSE: Final = 0.02
+_ZRAM: Final = re.compile(r"^\S*/(zram\d+)\S*\s+partition\s", re.MULTILINE)
+"""A line of /proc/swaps. The unit has a /dev of its own, so the path may lack that folder."""
 
 
 @attrs.frozen
@@ -36,6 +39,10 @@ class Usage:
     """What the kernel can drop, but the kubelet counts as used."""
     shared: int = 0
     """The part of `held` that is in a tmpfs."""
+    pool: int = 0
+    """The part of `held` in which zswap and zram keep swapped pages."""
+    in_pool: int = 0
+    """The size of these pages before their compression."""
 
 
 @attrs.frozen
@@ -45,8 +52,8 @@ class Room:
     size: int
     usage: Usage
     has_swap: bool = False
-    zfs_cache: int = 0
-    """It is not held, but it shrinks more slowly than page cache."""
+    slow_cache: int = 0
+    """The cache of ZFS and the GPU's free pages. They are not held, but shrink slowly."""
 
     @property
     def reserve(self) -> int:
@@ -66,11 +73,20 @@ class Room:
     @property
     def available(self) -> int:
         """What programs can get at once, without swap."""
-        return self.size - self.usage.held - self.zfs_cache
+        return self.size - self.usage.held - self.slow_cache
 
     def spare(self, pods: Usage) -> int:
         """Return what is available, less the reserve and what the others have in swap; maybe negative."""
-        return self.size - self.usage.held - max(self.usage.swapped - pods.swapped, 0) - self.reserve
+        return self.size - self.usage.held - self._to_swap_in(pods) - self.reserve
+
+    def _to_swap_in(self, pods: Usage) -> int:
+        """Return what the others' swapped pages would take, less the share of the pool that they would free.
+
+        zram does not tell whose pages it has. So those of the pods count as in the pool, and not on a disk.
+        """
+        usage = self.usage
+        of_pods = usage.pool * min(pods.swapped, usage.in_pool) // max(usage.in_pool, 1)
+        return max(usage.swapped - pods.swapped - (usage.pool - of_pods), 0)
 
 
 @attrs.frozen
@@ -122,8 +138,7 @@ def bans_swap(room: Room, pods: Usage) -> bool:
 
 def has_moved(before: Room, now: Room) -> bool:
     """Whether so much memory was taken or freed that the limits must be computed again."""
-    change = now.usage.held + now.usage.swapped - before.usage.held - before.usage.swapped
-    return abs(change) > before.reserve // 16
+    return abs(now.spare(Usage(0)) - before.spare(Usage(0))) > before.reserve // 16
 
 
 def limit_changes(current: Values, originals: Values, wanted: Values) -> Changes:
@@ -163,15 +178,27 @@ def limit_above(used: int) -> int:
     return used + (_MARK - used) % MIB
 
 
-def host_room(meminfo: str, arcstats: str = "") -> Room:
-    """Return the host's memory, from the texts of /proc/meminfo and of ZFS's `arcstats`."""
-    total, available, swap, free, cached = (
-        number(meminfo, f"{name}:") * 1024
-        for name in ("MemTotal", "MemAvailable", "SwapTotal", "SwapFree", "SwapCached")
-    )
-    # MemAvailable leaves out the cache of ZFS, which shrinks to `c_min`.
+def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Room:
+    """Return the host's memory, from /proc/meminfo, ZFS's `arcstats`, and the `mm_stat` of `zram_swaps`."""
+
+    def size(name: str) -> int:
+        return number(meminfo, f"{name}:") * 1024
+
+    total, swap, pool, in_pool = size("MemTotal"), size("SwapTotal"), size("Zswap"), size("Zswapped")
+    for mm_stat in zram:
+        # The columns orig_data_size and mem_used_total. The latter includes the allocator's overhead.
+        in_pool, pool = in_pool + number(mm_stat, ""), pool + number(mm_stat, "", 2)
+    # MemAvailable leaves out the GPU's free pages, and the cache of ZFS, which shrinks to `c_min`.
+    used = max(total - size("MemAvailable"), 0)
     arc = max(number(arcstats, "size ", 1) - number(arcstats, "c_min ", 1), 0)
-    return Room(total, Usage(max(total - available - arc, 0), max(swap - free - cached, 0)), swap > 0, arc)
+    cache = min(arc + size("GPUReclaim"), used)
+    swapped = max(swap - size("SwapFree") - size("SwapCached"), 0)
+    return Room(total, Usage(used - cache, swapped, pool=pool, in_pool=in_pool), swap > 0, cache)
+
+
+def zram_swaps(swaps: str) -> list[str]:
+    """Return the names of the zram devices in /proc/swaps. Any other one has files, which stay in memory."""
+    return _ZRAM.findall(swaps)
 
 
 def group_usage(used: int, stat: str, in_swap: int = 0) -> Usage:
@@ -180,13 +207,15 @@ def group_usage(used: int, stat: str, in_swap: int = 0) -> Usage:
     names = ("active_file", "inactive_file", "swap", "swapcached", "shmem")
     active, inactive, swap, cached, shared = (number(stat, f"{prefix}{name} ") for name in names)
     active += number(stat, "slab_reclaimable ")
-    return Usage(max(used - active - inactive, 0), swap or max(in_swap - cached, 0), active, shared)
+    held, swapped = max(used - active - inactive, 0), swap or max(in_swap - cached, 0)
+    # cgroup v2 charges a group for its share of zswap. No group is charged for zram.
+    return Usage(held, swapped, active, shared, number(stat, "zswap "), number(stat, "zswapped "))
 
 
 def number(text: str, label: str, column: int = 0) -> int:
-    """Return a number in the line of a kernel's file that begins with a label; 0 without such a line."""
-    words = f"\n{text}".partition(f"\n{label}")[2].split(maxsplit=column + 1)
-    return int(words[column]) if words else 0
+    """Return a number in the line of a kernel's file that begins with a label; 0 if there is none."""
+    words = f"\n{text}".partition(f"\n{label}")[2].partition("\n")[0].split()
+    return int(words[column]) if len(words) > column and words[column].isdecimal() else 0
 
 
 def _is_marked(limit: int) -> bool:

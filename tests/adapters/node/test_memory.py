@@ -31,11 +31,11 @@ def host(folder: Path, available: float, *, closed: bool = False) -> MemoryLimit
     """Return the limits of a host of 20 GiB with swap, as after a start of the unit."""
     leave(folder, available)
     (folder / "own").write_bytes(OwnPods(frozenset({"plugin"}), closed).encoded())
-    return MemoryLimits(GROUPS, folder, folder / "own", folder / "cgroup", folder)
+    return MemoryLimits(GROUPS, folder, folder / "own", folder / "cgroup", folder, block=folder / "block")
 
 
-def leave(folder: Path, available: float) -> None:
-    sizes = {"MemTotal": 20, "MemAvailable": available, "SwapTotal": 1, "SwapFree": 1}
+def leave(folder: Path, available: float, **more: float) -> None:
+    sizes = {"MemTotal": 20, "MemAvailable": available, "SwapTotal": 1, "SwapFree": 1} | more
     (folder / "meminfo").write_text(
         "".join(f"{name}: {int(gib * 2**20)} kB\n" for name, gib in sizes.items())
     )
@@ -120,6 +120,41 @@ def test_only_innermost_groups_without_a_limit_lose_swap(
     assert changed(mount, swaps) == [f"{top}/owner/session/{swap}"]
     host(tmp_path, 16).restore()
     assert changed(mount, swaps) == []
+
+
+SWAPPED = {"SwapTotal": 8, "SwapFree": 2}
+
+
+@pytest.mark.parametrize(
+    ("sizes", "swap", "enough"),
+    [
+        ({"GPUReclaim": 2, "GPUActive": 4}, "/dev/sda2", 1),
+        (SWAPPED | {"Zswap": 2, "Zswapped": 6}, "/dev/sda2", 7),
+        (SWAPPED, "/dev/zram0", 7),
+        (SWAPPED, "/dev/sda2", 9),
+        (SWAPPED, "/dev/zram1", 9),
+    ],
+    ids=["gpu", "zswap", "zram", "zram-with-files", "zram-without-figures"],
+)
+def test_pod_ends_only_in_a_real_shortage(
+    tmp_path: Path, sizes: dict[str, int], swap: str, enough: int
+) -> None:
+    limit = mounted(tmp_path, BUSY_V2) / JOB / "memory.max"
+    (tmp_path / "block/zram0").mkdir(parents=True)
+    (tmp_path / "block/zram0/mm_stat").write_text(f"{6 * GIB} {GIB} {2 * GIB} 0 {3 * GIB} 0 0 0 0\n")
+    limits = host(tmp_path, 16)
+    limits.hold()
+    (tmp_path / "swaps").write_text(f"Filename Type Size Used Priority\n{swap} partition 8 6 100\n")
+    leave(tmp_path, enough, **sizes)
+    limits.hold()
+    assert (limits.words, limit.read_text(), limits.is_outdated()) == ("", "max", False)
+    leave(tmp_path, enough - 0.5, **sizes)
+    assert limits.is_outdated()
+    limits.hold()
+    assert (limits.words, limit.read_text()) == ("memory-short end=job", "max")
+    leave(tmp_path, enough - 0.5, **sizes | {"SwapTotal": sizes.get("SwapTotal", 1) + 1})
+    limits.hold()
+    assert int(limit.read_text()) < 2 * GIB
 
 
 def test_tmpfs_of_an_ended_pod_shields_no_other(tmp_path: Path) -> None:

@@ -9,12 +9,14 @@ from fivespot.core.agent.resources.memory import (
     Usage,
     bans_swap,
     group_usage,
+    has_moved,
     host_room,
     limit_above,
     limit_changes,
     pause,
     pods_limit,
     swap_changes,
+    zram_swaps,
 )
 from fivespot.core.agent.resources.weights import Changes, Party, Setting
 
@@ -80,6 +82,67 @@ def test_cache_of_zfs_is_free_down_to_its_minimum() -> None:
     assert room.spare(Usage(0)) == (700 + 6000 - 1600) * MIB
     assert not bans_swap(room, Usage(0)), "it may not shrink in time"
     assert pause(room, Usage(0)) < 0.1
+
+
+def test_free_pages_of_the_gpu_are_free_but_not_at_once() -> None:
+    room = host_room(meminfo(MemTotal=16_000, MemAvailable=700, GPUActive=2000, GPUReclaim=6000))
+    assert (room.spare(Usage(0)), room.available) == ((700 + 6000 - 1600) * MIB, 700 * MIB)
+
+
+def compressed(pool: int, in_pool: int, swapped: int = 6000) -> dict[str, Room]:
+    """Return hosts of 16,000 MiB, of which 7,600 are available."""
+    sizes = {"MemTotal": 16_000, "MemAvailable": 7600, "SwapTotal": 8000, "SwapFree": 8000 - swapped}
+    half = f"{in_pool * MIB // 2:8} {MIB:8} {pool * MIB // 2:8} 0 {9000 * MIB} 7 0 0 0\n"
+    return {
+        "zswap": host_room(meminfo(**sizes, Zswap=pool, Zswapped=in_pool)),
+        "two of zram": host_room(meminfo(**sizes), zram=[half, half]),
+        "both": host_room(meminfo(**sizes, Zswap=pool // 2, Zswapped=in_pool // 2), zram=[half]),
+    }
+
+
+def test_only_the_owners_share_of_a_pool_is_given_back(subtests) -> None:
+    for case, pool, in_pool, of_pods, spare in [
+        ("all is the owner's", 2000, 6000, 0, 2000),
+        ("a half is on the disk", 1000, 3000, 0, 1000),
+        ("a half is the pods'", 2000, 6000, 3000, 3000 + 1000),
+        ("all is the pods'", 2000, 6000, 6000, 6000),
+        ("the pool may have only the pods'", 1000, 3000, 4000, 4000),
+        ("the pool is larger than its pages", 6500, 6000, 0, 6000),
+    ]:
+        for kind, room in compressed(pool, in_pool).items():
+            with subtests.test(case=case, kind=kind):
+                found = room.spare(Usage(0, swapped=of_pods * MIB))
+                assert (found, room.available) == (spare * MIB, 7600 * MIB)
+
+
+def test_limited_group_counts_its_zswap_once() -> None:
+    usage = group_usage(5000 * MIB, f"zswap {1000 * MIB}\nzswapped {3000 * MIB}\n", 3000 * MIB)
+    assert Room(10_000 * MIB, usage).spare(Usage(0)) == (10_000 - 4000 - 3000 - 1000) * MIB
+
+
+def test_growth_into_a_shrinking_pool_is_a_move() -> None:
+    before, after = compressed(2000, 6000)["zswap"], compressed(1000, 3000)["zswap"]
+    assert (has_moved(before, before), has_moved(before, after)) == (False, True)
+
+
+def test_only_devices_of_zram_are_its_swaps() -> None:
+    swaps = (
+        "Filename\t\tType\t\tSize\tUsed\tPriority\n"
+        "/dev/zram0      partition\t8388604\t0\t100\n"
+        "/zram12         partition\t8388604\t0\t100\n"
+        "/dev/nvme0n1p3  partition\t8388604\t0\t-2\n"
+        "/swap/zram1     file\t\t8388604\t0\t-3\n"
+    )
+    assert (zram_swaps(swaps), zram_swaps("")) == (["zram0", "zram12"], [])
+
+
+def test_malformed_line_counts_as_missing(subtests) -> None:
+    plain = meminfo(MemTotal=16_000, MemAvailable=700, SwapTotal=900, SwapFree=100)
+    for value in ("", " kB", " -5 kB", " 1.5 kB", " \u00b2", " \ufffd"):
+        with subtests.test(value=value):
+            lines = "".join(f"{name}:{value}\n7 7 7\n" for name in ("GPUReclaim", "Zswap", "Zswapped"))
+            assert host_room(lines + plain, f"size 4{value}", [value]) == host_room(plain)
+    assert host_room(plain + meminfo(GPUReclaim=99_000)).available == 700 * MIB
 
 
 def test_swap_is_allowed_again_before_the_memory_ends() -> None:
