@@ -8,7 +8,7 @@ from typing import Final
 
 from fivespot.adapters.node.memory_groups import MemoryGroups
 from fivespot.adapters.node.originals import Originals
-from fivespot.core.agent.resources.memory import swap_changes
+from fivespot.core.agent.resources.memory import ban_samples, swap_changes
 from fivespot.core.agent.resources.weights import Party, Setting, Values, parse_weight
 
 _INTERVAL: Final = 30.0
@@ -28,6 +28,7 @@ class SwapBans:
         self._originals = Originals(state / "swap.json")
         self._banned: Mapping[str, Party] | None = None
         self._due = 0.0
+        self._samples: list[Setting] = []
 
     def hold(self, banned: Mapping[str, Party]) -> Values:
         """Keep these groups out of swap, restore the others, and return the changes.
@@ -35,7 +36,8 @@ class SwapBans:
         Raises:
             FivespotError: a value is refused.
         """
-        if banned == self._banned and time.monotonic() < self._due:
+        is_lifted = any(parse_weight(self._groups.read(it.group, it.name)) != 0 for it in self._samples)
+        if banned == self._banned and not is_lifted and time.monotonic() < self._due:
             return {}
         self._banned, name = None, "memory.swap.max" if self._groups.is_v2 else "memory.swappiness"
         wanted = {
@@ -46,7 +48,9 @@ class SwapBans:
         texts = {it: self._groups.read(it.group, it.name) for it in (*self._originals.values, *wanted)}
         current = {setting: parse_weight(text) for setting, text in texts.items() if text}
         written = self._originals.apply(swap_changes(current, self._originals.values, wanted), self._write)
-        self._banned, self._due = banned, time.monotonic() + _INTERVAL
+        self._banned, self._samples = banned, ban_samples(self._originals.values)
+        # The reload may not have reached all groups yet, so the next call searches again.
+        self._due = 0.0 if is_lifted and written else time.monotonic() + _INTERVAL
         return written
 
     def _of_owner(self, group: str) -> Iterator[str]:

@@ -151,6 +151,14 @@ def swap_changes(current: Values, originals: Values, wanted: Values) -> Changes:
     return _lowered(current, originals, wanted, lambda value: value == 0)
 
 
+def ban_samples(bans: Iterable[Setting]) -> list[Setting]:
+    """Return one ban among the groups of each parent. A reload of systemd lifts those of all siblings.
+
+    One for the host would not do: each user has a service manager, with reloads of its own.
+    """
+    return list({ban.group.rpartition("/")[0]: ban for ban in bans}.values())
+
+
 def _lowered(current: Values, originals: Values, wanted: Values, is_ours: Callable[[int], bool]) -> Changes:
     """A value that another program has written is the new original. No value is set above the original."""
     writes: dict[Setting, int | None] = {}

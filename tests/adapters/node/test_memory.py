@@ -157,6 +157,50 @@ def test_pod_ends_only_in_a_real_shortage(
     assert int(limit.read_text()) < 2 * GIB
 
 
+def desktop(folder: Path) -> tuple[MemoryLimits, dict[str, list[Path]]]:
+    """Return limits that ban swap, and the files of the bans by the service manager that writes them."""
+    parents = {"system": "owner", "user": "owner/user@1000.service/app.slice"}
+    groups = ["owner/user@1000.service", *parents.values()]
+    groups += [f"{parent}/{name}.scope" for parent in parents.values() for name in "abc"]
+    files = {f"{it}/{name}": ("max", "") for it in groups for name in ("memory.max", "memory.swap.max")}
+    mount = mounted(folder, BUSY_V2 | files)
+    limits = host(folder, 16)
+    limits.hold()
+    return limits, {name: list((mount / it).glob("*.scope/memory.swap.max")) for name, it in parents.items()}
+
+
+@pytest.mark.parametrize("manager", ["system", "user"])
+def test_ban_is_back_at_the_next_reading_after_a_reload(tmp_path: Path, manager: str) -> None:
+    limits, bans = desktop(tmp_path)
+    for file in bans[manager]:
+        file.write_text("max")
+    limits.hold()
+    assert [file.read_text() for file in bans[manager]] == ["0"] * 3
+    limits.restore()
+    assert [file.read_text() for file in bans[manager]] == ["max"] * 3
+
+
+@pytest.mark.parametrize("first", range(3))
+def test_ban_is_back_after_a_reading_during_a_reload(tmp_path: Path, first: int) -> None:
+    limits, bans = desktop(tmp_path)
+    bans["user"][first].write_text("max")
+    limits.hold()
+    for file in set(bans["user"]) - {bans["user"][first]}:
+        file.write_text("max")
+    limits.hold()
+    assert [file.read_text() for file in bans["user"]] == ["0"] * 3
+
+
+def test_reading_at_rest_searches_for_no_group(tmp_path: Path) -> None:
+    limits, bans = desktop(tmp_path)
+    for file in bans["user"]:
+        file.write_text("max")
+    assert (len(limits.hold()), limits.hold()) == (3, {})
+    new = shutil.copytree(bans["user"][0].parent, bans["user"][0].parent.with_name("new.scope"))
+    (new / "memory.swap.max").write_text("max")
+    assert limits.hold() == {}
+
+
 def test_tmpfs_of_an_ended_pod_shields_no_other(tmp_path: Path) -> None:
     ended = {"memory.max": "max", "memory.current": 4 * GIB, "memory.stat": f"shmem {4 * GIB}"}
     mounted(tmp_path, BUSY_V2 | {f"kubepods/podended/{name}": (str(it), "") for name, it in ended.items()})
