@@ -159,8 +159,10 @@ def _obstacles(
     options: Options, config: AgentConfig, node: NodeState | None, matches: list[str]
 ) -> list[str]:
     from fivespot.agent.check_desk import read_desk  # noqa: PLC0415 - saves memory in `run`
+    from fivespot.agent.check_owner_first import owner_first_warnings  # noqa: PLC0415 - the same
 
-    return obstacles(read_desk(options.procfs, node, matches, on_unlock=UNLOCK in config.triggers))
+    desk = read_desk(options.procfs, node, matches, on_unlock=UNLOCK in config.triggers)
+    return [*obstacles(desk), *owner_first_warnings(options.procfs)]
 
 
 def _load(options: Options, node: NodeState | None) -> Iterator[str]:

@@ -1,0 +1,60 @@
+"""Programs of a host that defeat `ownerFirst`, for the warnings of `5spot-agent check`."""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+from fivespot.core.agent.resources.memory import MIB, host_room, number
+from fivespot.core.text import one_line
+
+EARLYOOM: Final = "earlyoom"
+_PAGE: Final = "see docs/owner-first.md#programs-that-defeat-it"
+_OPTION: Final = re.compile(r"-[kingdp]*([mMsS])(.*)")
+"""One of earlyoom's thresholds, maybe after switches in the same word, and maybe with its value."""
+_NUMBER: Final = re.compile(r"\d{1,15}(?:\.\d+)?")
+_DEFAULT_PERCENT: Final = 10
+
+
+def earlyoom_warnings(arguments: Sequence[str], meminfo: str) -> Iterator[str]:
+    """Yield a warning if an earlyoom with these arguments can act before the reserve is reached.
+
+    earlyoom acts when both the available memory and the free swap are at their minimum: see earlyoom(1).
+    """
+    room, swap = host_room(meminfo), number(meminfo, "SwapTotal:") * 1024
+    options = _thresholds(arguments)
+    acts_at = _minimum(room.size, options.get("m"), options.get("M"))
+    swapped = max(swap - _minimum(swap, options.get("s"), options.get("S")), 0)
+    # By then, pods have given way for the owner's swap too. Half of that may still be in memory, compressed.
+    if room.size and "--dryrun" not in arguments and acts_at > room.reserve + swapped // 2:
+        yield (
+            f"earlyoom can end a program of the owner at {acts_at // MIB} MiB of available memory, "
+            f"before `ownerFirst` ends a pod at its reserve of {room.reserve // MIB} MiB; "
+            f"add `-M {room.reserve // 2 // MIB * 1024}` at the end of EARLYOOM_ARGS in "
+            f"/etc/default/earlyoom, and restart earlyoom; {_PAGE}"
+        )
+
+
+def scheduler_warnings(state: str, name: str) -> Iterator[str]:
+    """Yield a warning if sched_ext is active, from the texts of its files `state` and `root/ops`."""
+    if state.strip() == "enabled":
+        yield (
+            f"the sched_ext scheduler {one_line(name) or 'of this host'} may ignore the weights of control "
+            "groups, and then `ownerFirst` gives the owner no precedence on the processor; "
+            f"stop the service that loads it, such as scx or scx_loader; {_PAGE}"
+        )
+
+
+def _thresholds(arguments: Sequence[str]) -> Mapping[str, float]:
+    """Return the last value of each option. Of `TERM,KILL`, earlyoom acts at the higher one."""
+    found = {}
+    for word, following in zip(arguments, [*arguments[1:], ""], strict=False):
+        if (option := _OPTION.fullmatch(word)) and (values := _NUMBER.findall(option[2] or following)):
+            found[option[1]] = max(map(float, values))
+    return found
+
+
+def _minimum(total: int, percent: float | None, kib: float | None) -> int:
+    """Return the bytes that a pair of options means. If both are given, the lower one counts."""
+    if percent is None:
+        return total * _DEFAULT_PERCENT // 100 if kib is None else int(kib * 1024)
+    return int(min(total * percent / 100, total if kib is None else kib * 1024))
