@@ -14,6 +14,7 @@ from fivespot.adapters.node.weights import STATE
 from fivespot.adapters.options import is_given, setting
 from fivespot.agent import run
 from fivespot.agent.host_upkeep import manage
+from fivespot.agent.lists import read_copy
 from fivespot.agent.options import config_option, while_labelled
 from fivespot.agent.pack import IS_STATIC, own_file
 from fivespot.agent.settings import UnusableConfig, parse_armed, read
@@ -150,7 +151,7 @@ def install_command(
         old = installed(
             service.installed_unit("/"),
             file=file,
-            last_list=read_file(Path(COPY_PATH)) or b"",
+            last_list=read_copy(Path(COPY_PATH)).encode(),
             owner_first=service.OWNER_FIRST_UNIT.exists(),
             proxy=read_file(service.PROXY) or b"",
         )

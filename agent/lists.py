@@ -4,13 +4,14 @@ from pathlib import Path
 
 import attrs
 
-from fivespot.adapters.node.files import file_stamp, read_file, remove_file, replace_file
+from fivespot.adapters.node.files import file_stamp
 from fivespot.adapters.node.service import installed_unit
+from fivespot.adapters.node.state_files import read_state, write_state
 from fivespot.adapters.options import is_given
 from fivespot.agent.settings import NothingToMatch, UnusableConfig, load_armed
 from fivespot.agent.status import Status
 from fivespot.core.agent.config.config_map import with_known_keys
-from fivespot.core.agent.config.file import AgentConfig, InvalidConfig
+from fivespot.core.agent.config.file import MAX_BYTES, AgentConfig, InvalidConfig
 from fivespot.core.agent.config.node_list import NO_LIST, SOURCE, listed_in
 from fivespot.core.agent.install.units import follows_node
 from fivespot.core.names import AGENT_CONFIG
@@ -44,11 +45,7 @@ class NodeList:
 
     def __init__(self, copy: Path, status: Status) -> None:
         self._copy, self._status = copy, status
-        try:
-            self._text = (read_file(copy) or b"").decode(errors="replace")
-        except OSError as error:
-            self._text = ""
-            self._report(error)
+        self._text = read_copy(copy)
 
     def stamp(self) -> object:
         """Return a value that changes with the list."""
@@ -79,15 +76,23 @@ class NodeList:
         try:
             if text:
                 self._copy.parent.mkdir(exist_ok=True)
-                replace_file(self._copy, text.encode(errors="replace"))
-            else:
-                remove_file(self._copy)
+            write_state(self._copy, text.encode(errors="replace") or None)
         except OSError as error:
-            self._report(error)
+            why = f"{self._copy}: {error.strerror}; after a restart, the agent has to read its Node first"
+            self._status.log("warning", why)
 
-    def _report(self, error: OSError) -> None:
-        why = f"{self._copy}: {error.strerror}; after a restart, the agent has to read its Node first"
-        self._status.log("warning", why)
+
+def read_copy(path: Path) -> str:
+    """Return the copy of the Node's list; empty if it is missing or damaged."""
+    return read_state(path, _usable_text, "the agent has no list until it has read its Node", MAX_BYTES) or ""
+
+
+def _usable_text(content: bytes) -> str:
+    try:
+        parse_listed(text := content.decode())
+    except UnusableConfig as error:
+        raise ValueError(error) from None
+    return text
 
 
 def parse_listed(text: str) -> AgentConfig:

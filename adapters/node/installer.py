@@ -13,6 +13,7 @@ from typing import Final
 from fivespot.adapters.node.file_set import FileSet
 from fivespot.adapters.node.files import read_file, remove_file, remove_leftovers, staged_path
 from fivespot.adapters.node.service import CONFIG, FILES, OWNER_FIRST_UNIT, PROGRAM, PROXY, UNIT
+from fivespot.adapters.node.state_files import write_state
 from fivespot.adapters.node.systemd import systemctl
 from fivespot.adapters.node.waiting import write_keep
 from fivespot.adapters.node.weights import STATE
@@ -213,7 +214,7 @@ def _tidy(*, follows: bool, owner_first: bool) -> None:
     """Delete what earlier installations have left, and the present one does not use."""
     if not follows:
         with contextlib.suppress(OSError):
-            remove_file(_LAST_LIST)
+            write_state(_LAST_LIST, None)
     if not UNIT.exists():
         with contextlib.suppress(OSError):
             write_keep(_LAST_LIST.parent, None)

@@ -2,25 +2,56 @@
 
 import json
 import os
-from collections.abc import Callable
+import re
+from collections.abc import Callable, Container
+from contextlib import suppress
 from pathlib import Path
+from typing import Final
 
-from fivespot.adapters.node.files import read_file, remove_file, replace_file
+from fivespot.adapters.node.state_files import DAMAGE, WRONG_CONTENT, read_state, typed, write_state
 from fivespot.core.agent.resources.weights import Changes, Party, Setting, Values
 from fivespot.core.errors import FivespotError
 
+_MOST_BYTES: Final = 2**22
+_ROW: Final = re.compile(rb'\["[^\[\]]*\]')
+_NAME: Final = re.compile(rb"(?!\.\.$)[^/\0]{0,255}")
+"""Of a file or a folder, on a path that stays among the control groups."""
+_LOSS: Final = "the settings whose original values it has lost cannot be restored; a reboot resets them"
+
 
 class Originals:
-    """The values to restore. The file exists only while there are some."""
+    """The values to restore. The file exists only while there are some.
 
-    def __init__(self, file: Path) -> None:
-        self._file = file
-        self.values: Values = {
-            Setting(Party(party), group, name): value
-            for party, group, name, value in json.loads(read_file(file) or b"[]")
-        }
+    Args:
+        file: if it is damaged, its intact values count.
+        known: the settings that it may have; None for those of any control group.
+    """
+
+    def __init__(self, file: Path, known: Container[Setting] | None = None) -> None:
+        self._file, self._known = file, known
+        self.values: Values = read_state(file, self._parse, _LOSS, _MOST_BYTES) or {}
         if not self.values:
-            remove_file(file)
+            write_state(file, None)
+
+    def _parse(self, content: bytes) -> Values:
+        with suppress(*WRONG_CONTENT):
+            return dict(map(self._row, typed(json.loads(content), list)))
+        DAMAGE.report(self._file, "its content is invalid", _LOSS)
+        values: dict[Setting, int | None] = {}
+        for row in _ROW.findall(content):
+            with suppress(*WRONG_CONTENT):
+                values.update([self._row(json.loads(row))])
+        return values
+
+    def _row(self, row: object) -> tuple[Setting, int | None]:
+        party, group, name, value = typed(row, list)
+        setting = Setting(Party(party), typed(group, str), typed(name, str))
+        parts = [*os.fsencode(group).split(b"/"), os.fsencode(name)]
+        if group.startswith("/") or not all(map(_NAME.fullmatch, parts)):
+            raise ValueError(setting)
+        if self._known is not None and (setting not in self._known or value is None):
+            raise ValueError(setting)
+        return setting, None if value is None else typed(value, int)
 
     def apply(self, planned: Changes, write: Callable[[Setting, int | None], object]) -> Values:
         """Write the planned values, and return them.
@@ -44,10 +75,9 @@ class Originals:
     def _store(self, values: Values) -> None:
         if values == self.values:
             return
-        if values:
-            replace_file(self._file, json.dumps([[*key, value] for key, value in values.items()]).encode())
-        else:
-            remove_file(self._file)
+        content = json.dumps([[*key, value] for key, value in values.items()]).encode()
+        if not write_state(self._file, content if values else None):
+            raise FivespotError(f"the original values cannot be stored; delete the folder {self._file}")
         self.values = values
 
 

@@ -22,7 +22,7 @@ class Sysctls:
 
     def __init__(self, state: Path, root: Path) -> None:
         self._root = root
-        self._originals = Originals(state / "sysctls.json")
+        self._originals = Originals(state / "sysctls.json", OF_KUBELET)
         self._files = {setting: root / "proc/sys" / setting.group / setting.name for setting in OF_KUBELET}
         self._last: Values = {}
         self._before: Values = {}

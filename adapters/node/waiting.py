@@ -2,17 +2,19 @@
 
 import json
 from collections.abc import Sequence
-from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
+from typing import Any, Final
 
 import attrs
 
-from fivespot.adapters.node.files import read_file, remove_file, replace_file
 from fivespot.adapters.node.host import host_identity
+from fivespot.adapters.node.state_files import read_state, stored_instant, stored_seconds, typed, write_state
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.keeping import RECORD_NAME, WAITING_NAME, Keep
-from fivespot.core.instant import format_instant, instant_or_none, parse_instant
+from fivespot.core.instant import format_instant
+
+_KEEP_LOST: Final = "a `request --until` may be lost; check `5spot-agent status`"
 
 
 @attrs.frozen
@@ -24,45 +26,62 @@ class WaitingFile:
 
     def read(self) -> tuple[Match, ...]:
         """Return the matches; none if the file is missing, damaged, or of another boot or Node."""
-        with suppress(OSError, ValueError, LookupError, TypeError):
-            stored = json.loads(self.path.read_bytes())
-            if stored["scope"] == self.scope:
-                return tuple(
-                    Match(**{**it, "at": datetime.fromisoformat(it["at"])}) for it in stored["matches"]
-                )
-        return ()
+        return read_state(self.path, self._matches, "a request that was waiting is lost") or ()
 
     def write(self, matches: Sequence[Match]) -> None:
         """Store the matches, or delete the file if there are none. Raise OSError if that fails."""
-        if not matches:
-            remove_file(self.path)
-            return
         stored = {"scope": self.scope, "matches": [attrs.asdict(match) for match in matches]}
-        replace_file(self.path, json.dumps(stored, default=datetime.isoformat).encode(), 0o600)
+        write_state(
+            self.path, json.dumps(stored, default=datetime.isoformat).encode() if matches else None, 0o600
+        )
+
+    def _matches(self, content: bytes) -> tuple[Match, ...]:
+        stored = json.loads(content)
+        return tuple(map(_match, stored["matches"])) if stored["scope"] == self.scope else ()
+
+
+def _match(it: Any) -> Match:
+    return Match(
+        reason=typed(it["reason"], str),
+        executable=typed(it["executable"], str),
+        at=stored_instant(it["at"]),
+        uptime=stored_seconds(it["uptime"]),
+        uid=None if it["uid"] is None else typed(it["uid"], str),
+    )
 
 
 def read_keep(folder: Path) -> Keep | None:
     """Return the stored keep, or raise OSError. If 0.4.0 has changed the waiting end, that end counts."""
     path = folder / WAITING_NAME
-    waiting = instant_or_none((read_file(path) or b"").decode(errors="replace").strip())
-    with suppress(ValueError, LookupError, TypeError):
-        it = json.loads(read_file(folder / RECORD_NAME) or b"")
-        uptime = it["uptime"] if it["boot_id"] == host_identity().boot_id != "" else None
-        if waiting == (None if it["node_uid"] else parse_instant(it["until"])):
-            return Keep(parse_instant(it["until"]), float(it["seconds"]), uptime, it["node_uid"])
+    waiting = read_state(path, lambda it: stored_instant(it.decode().strip()), _KEEP_LOST)
+    keep = read_state(folder / RECORD_NAME, _keep, _KEEP_LOST)
+    if waiting is None:
+        # 0.4.0 deletes the file when the Node has the end. If the file is only damaged, the record counts.
+        return keep if keep and (keep.node_uid or path.exists()) else None
+    if keep and not keep.node_uid and keep.until == waiting:
+        return keep
     # 0.4.0 stores `--cancel` as the time of the write.
-    return Keep(waiting, max(round(waiting.timestamp() - path.stat().st_mtime), 0)) if waiting else None
+    return Keep(waiting, max(round(waiting.timestamp() - path.stat().st_mtime), 0))
+
+
+def _keep(content: bytes) -> Keep:
+    it = json.loads(content)
+    uptime = it["uptime"] if it["boot_id"] == host_identity().boot_id != "" else None
+    return Keep(
+        stored_instant(it["until"]),
+        stored_seconds(it["seconds"]),
+        None if uptime is None else stored_seconds(uptime),
+        typed(it["node_uid"], str),
+    )
 
 
 def write_keep(folder: Path, keep: Keep | None) -> None:
     """Store the keep, or delete its files. Raise OSError if that fails."""
     if keep is None:
-        remove_file(folder / RECORD_NAME)
+        write_state(folder / RECORD_NAME, None)
     else:
         folder.mkdir(exist_ok=True)
         record = {**attrs.asdict(keep), "boot_id": host_identity().boot_id}
-        replace_file(folder / RECORD_NAME, json.dumps(record, default=format_instant).encode())
-    if keep is None or keep.node_uid:
-        remove_file(folder / WAITING_NAME)
-    else:
-        replace_file(folder / WAITING_NAME, f"{format_instant(keep.until)}\n".encode())
+        write_state(folder / RECORD_NAME, json.dumps(record, default=format_instant).encode())
+    waiting = None if keep is None or keep.node_uid else f"{format_instant(keep.until)}\n".encode()
+    write_state(folder / WAITING_NAME, waiting)

@@ -1,0 +1,25 @@
+"""Reads the files by which the agent and `owner-first` inform each other (ADR/0056)."""
+
+import json
+from pathlib import Path
+
+from fivespot.adapters.node.state_files import read_state, typed
+from fivespot.core.agent.resources.own_pods import OwnPods, own_pods_in
+
+
+def read_own_pods(path: Path) -> OwnPods:
+    """Return the Node's own pods; none if the file is missing or damaged."""
+    return read_state(path, _own_pods, "each pod counts as a borrower's until the next list") or OwnPods()
+
+
+def read_shortage(path: Path) -> str:
+    """Return the words for the heartbeat; none if the file is missing or damaged."""
+    return (
+        read_state(path, lambda it: it.decode("ascii"), "the cluster may not learn of a lack of memory") or ""
+    )
+
+
+def _own_pods(content: bytes) -> OwnPods:
+    for uid in typed(json.loads(content)["uids"], list):
+        typed(uid, str)
+    return own_pods_in(content.decode())

@@ -1,0 +1,114 @@
+"""Reads and writes the files in which the agent's services keep their state. No damage stops a service."""
+
+import os
+import stat
+import sys
+from collections.abc import Callable
+from datetime import datetime
+from pathlib import Path
+from typing import Final, TypeVar
+
+import attrs
+
+from fivespot.adapters.node.files import file_stamp, remove_file, replace_file
+from fivespot.core.instant import parse_instant
+
+_T = TypeVar("_T")
+WRONG_CONTENT: Final = (ValueError, LookupError, TypeError, OverflowError, RecursionError)
+"""What a parser may raise."""
+_MOST_SECONDS: Final = 10**9
+_YEARS: Final = range(1970, 9000)
+"""Arithmetic with larger values would overflow."""
+
+
+@attrs.define
+class DamageLog:
+    """Reports each damaged file once, and again after it has changed. A service sets `write` to its log."""
+
+    write: Callable[[str], object] = lambda text: sys.stderr.write(f"Warning: {text}\n")
+    _reported: dict[Path, object] = attrs.field(factory=dict)
+
+    def report(self, path: Path, why: str, loss: str) -> None:
+        """Report a file, and what is lost with it."""
+        stamp = file_stamp(path)
+        if self._reported.get(path, ()) != stamp:
+            self._reported[path] = stamp
+            self.write(f"{path} is damaged: {why}; {loss}")
+
+
+DAMAGE: Final = DamageLog()
+
+
+def read_state(path: Path, parse: Callable[[bytes], _T], loss: str, most: int = 2**16) -> _T | None:
+    """Return what a file says; None if it is missing or damaged.
+
+    Args:
+        path: of the file.
+        parse: raises one of `WRONG_CONTENT` for a damaged file.
+        loss: what the damage means for the user.
+        most: the size limit in bytes.
+    """
+    try:
+        # A FIFO would wait for a writer.
+        file = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
+        try:
+            found = os.fstat(file)
+            if stat.S_ISREG(found.st_mode) and found.st_size <= most:
+                return parse(os.read(file, found.st_size))
+        finally:
+            os.close(file)
+        why = "it is too large" if stat.S_ISREG(found.st_mode) else "it is no regular file"
+    except (FileNotFoundError, NotADirectoryError):
+        return None
+    except OSError as error:
+        why = f"it cannot be read ({error.strerror})"
+    except WRONG_CONTENT:
+        why = "its content is invalid"
+    DAMAGE.report(path, why, loss)
+    return None
+
+
+def write_state(path: Path, content: bytes | None, mode: int = 0o644) -> bool:
+    """Replace a file; None deletes it. Return False if a folder with files is in its place: that stays.
+
+    Raises:
+        OSError: the write has failed for another reason.
+    """
+    if os.path.isdir(path) and not path.is_symlink():  # noqa: PTH112 - pathlib may raise
+        try:
+            path.rmdir()
+        except OSError:
+            DAMAGE.report(path, "it is a folder", "nothing is stored there until you delete it")
+            return False
+    if content is None:
+        remove_file(path)
+    else:
+        replace_file(path, content, mode)
+    return True
+
+
+def set_mark(path: Path, *, on: bool) -> None:
+    """Create or delete an empty file. It counts only if it `is_file`."""
+    if not (on and path.is_file()):
+        write_state(path, b"" if on else None)
+
+
+def typed(value: object, kind: type[_T]) -> _T:
+    """Return a stored value, or raise TypeError."""
+    if type(value) is not kind:
+        raise TypeError(kind)
+    return value
+
+
+def stored_seconds(value: object) -> float:
+    """Return a stored number of seconds, or raise ValueError."""
+    if not (isinstance(value, int | float) and 0 <= value <= _MOST_SECONDS):
+        raise ValueError(value)
+    return value
+
+
+def stored_instant(value: object) -> datetime:
+    """Return a stored instant, or raise ValueError or TypeError."""
+    if (at := parse_instant(typed(value, str))).year not in _YEARS:
+        raise ValueError(value)
+    return at
