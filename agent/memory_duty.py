@@ -9,14 +9,14 @@ from typing import Final
 import attrs
 
 from fivespot.adapters.kube.client.errors import ApiError
-from fivespot.adapters.node.files import replace_file
-from fivespot.adapters.node.originals import kernel_text
+from fivespot.adapters.node.shared_state import read_own_pods, read_shortage
+from fivespot.adapters.node.state_files import write_state
 from fivespot.adapters.node.weights import SHORTAGE
 from fivespot.agent.access import NoAccess
 from fivespot.agent.client import NodeClient
 from fivespot.agent.status import Status
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.resources.own_pods import OwnPods, own_pods_in
+from fivespot.core.agent.resources.own_pods import OwnPods
 from fivespot.core.protocol.heartbeat import Heartbeat, of_words
 
 _CHECK: Final = 0.2
@@ -60,7 +60,7 @@ class MemoryDuty:
         return of_words(self._shortage().split() if self._loan else ())
 
     def _shortage(self) -> str:
-        return kernel_text(f"{self._state}/{SHORTAGE}")
+        return read_shortage(self._state / SHORTAGE)
 
     def _run(self) -> None:
         said, wait, list_at = self._shortage(), _FIRST_LIST, 0.0
@@ -78,7 +78,7 @@ class MemoryDuty:
 
     def _list(self) -> bool:
         """Bring the file up to date, and return whether that has worked."""
-        before, problem = own_pods_in(kernel_text(self._file)), ""
+        before, problem = read_own_pods(self._file), ""
         own = attrs.evolve(before, closed=self._loan == "")
         try:
             self._write(before, own)
@@ -93,4 +93,4 @@ class MemoryDuty:
 
     def _write(self, before: OwnPods, own: OwnPods) -> None:
         if own != before:
-            replace_file(self._file, own.encoded())
+            write_state(self._file, own.encoded())

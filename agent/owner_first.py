@@ -10,6 +10,7 @@ from typing import Final
 import click
 
 from fivespot.adapters.node.memory import MemoryLimits
+from fivespot.adapters.node.state_files import DAMAGE
 from fivespot.adapters.node.sysctls import Sysctls
 from fivespot.adapters.node.systemd import notify_ready
 from fivespot.adapters.node.weights import NO_LIMIT, STATE, Weights, in_force
@@ -50,7 +51,7 @@ _STOP: Final = frozenset({signal.SIGTERM, signal.SIGINT, signal.SIGHUP})
 )
 @setting(
     "--own-pods",
-    type=click.Path(dir_okay=False, readable=False, path_type=Path),
+    type=click.Path(readable=False, path_type=Path),
     default=SOCKET.with_name(OWN_PODS_NAME),
     metavar="FILE",
     help="File beside the agent's socket, in which it names the pods of DaemonSets.",
@@ -82,6 +83,7 @@ def command(
     pods = [group.strip("/") for group in pods_cgroup]
     groups = dict.fromkeys(pods, Party.PODS) | {owner_cgroup.strip("/"): Party.OWNER}
     status = Status(as_json=False)
+    DAMAGE.write = functools.partial(status.log, "warning")
     # A signal must not interrupt a change.
     signal.pthread_sigmask(signal.SIG_BLOCK, _STOP)
     try:
@@ -126,7 +128,7 @@ def _report_waiting(state: Path, pods: Sequence[str], status: Status) -> None:
         f"waiting for the control group {' or '.join(pods)}; if the pods are in another one, "
         "set --pods-cgroup"
     )
-    found = in_force(state) or (state / NO_LIMIT).exists()
+    found = in_force(state) or (state / NO_LIMIT).is_file()
     status.problem("control group", "" if found else waiting, level="info")
 
 

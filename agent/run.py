@@ -14,6 +14,7 @@ import click
 
 from fivespot.adapters.node.files import read_file, replace_file
 from fivespot.adapters.node.service import own_unit
+from fivespot.adapters.node.state_files import DAMAGE
 from fivespot.adapters.node.systemd import notify_ready
 from fivespot.adapters.node.weights import STATE
 from fivespot.adapters.options import setting
@@ -79,7 +80,7 @@ _HUNG: Final = 30
 )
 @setting(
     "--list-copy",
-    type=click.Path(dir_okay=False, readable=False, path_type=Path),
+    type=click.Path(readable=False, path_type=Path),
     default=COPY_PATH,
     metavar="FILE",
     help=f"File in which {FLAG} keeps the last list, for a start without a network. "
@@ -130,6 +131,7 @@ def command(
         signal.signal(number, lambda *_: sys.exit(0))
     signal.signal(signal.SIGUSR1, lambda *_: sys.exit(REMOVED))
     status = Status(as_json=log_format == "json" or (log_format == "auto" and not sys.stderr.isatty()))
+    DAMAGE.write = functools.partial(status.log, "warning")
     if from_cluster:
         _copy_from_cluster(options, status)
     source = NodeList(list_copy, status) if options.from_node else FileList(options.config)

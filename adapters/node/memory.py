@@ -7,14 +7,15 @@ from typing import Final
 
 import attrs
 
-from fivespot.adapters.node.files import remove_file, replace_file
 from fivespot.adapters.node.memory_groups import MemoryGroups
 from fivespot.adapters.node.originals import Originals, kernel_text
+from fivespot.adapters.node.shared_state import read_own_pods
+from fivespot.adapters.node.state_files import set_mark, write_state
 from fivespot.adapters.node.swap import SwapBans
 from fivespot.adapters.node.weights import NO_LIMIT, SHORTAGE
 from fivespot.core.agent.resources import memory
 from fivespot.core.agent.resources.memory import RecentUse, Room, Usage
-from fivespot.core.agent.resources.own_pods import OwnPods, own_pods_in
+from fivespot.core.agent.resources.own_pods import OwnPods
 from fivespot.core.agent.resources.shortage import Shortage, give_way, is_tight
 from fivespot.core.agent.resources.weights import Party, Setting, Values, parse_weight
 from fivespot.core.errors import FivespotError
@@ -76,7 +77,7 @@ class MemoryLimits:
         Raises:
             FivespotError: a value is refused, or a group of pods has no limit.
         """
-        own, tops = own_pods_in(kernel_text(self._own_pods)), self._limits(self._shortages)
+        own, tops = read_own_pods(self._own_pods), self._limits(self._shortages)
         wanted: dict[Setting, int] = {}
         self._rooms, self.pause = {}, float("inf")
         swaps = kernel_text(f"{self._proc}/swaps")
@@ -97,15 +98,15 @@ class MemoryLimits:
             written = self._change(banned, wanted)
             self._require_controller(tops)
         except FivespotError:
-            (self._state / NO_LIMIT).touch()
+            set_mark(self._state / NO_LIMIT, on=True)
             raise
-        (self._state / NO_LIMIT).unlink(missing_ok=True)
+        set_mark(self._state / NO_LIMIT, on=False)
         return written
 
     def restore(self) -> Values:
         """Restore the last values of others, and return them. Raise FivespotError if one is refused."""
-        (self._state / NO_LIMIT).unlink(missing_ok=True)
-        remove_file(self._state / SHORTAGE)
+        set_mark(self._state / NO_LIMIT, on=False)
+        write_state(self._state / SHORTAGE, None)
         return self._change({}, {})
 
     def _change(self, banned: Mapping[str, Party], wanted: dict[Setting, int]) -> Values:
@@ -161,9 +162,9 @@ class MemoryLimits:
         named = frozenset([uid for it in every for uid in it.named])
         words = Heartbeat(memory_short=any(it.needed for it in every), pods_to_end=named).words
         if not words:
-            remove_file(self._state / SHORTAGE)
+            write_state(self._state / SHORTAGE, None)
         elif words != self.words:
-            replace_file(self._state / SHORTAGE, words.encode())
+            write_state(self._state / SHORTAGE, words.encode())
         self.words = words
 
     def _apply(self, wanted: dict[Setting, int]) -> Values:

@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Final
 
 from fivespot.adapters.node.originals import Originals, kernel_text
+from fivespot.adapters.node.state_files import set_mark
 from fivespot.adapters.node.systemd import systemctl
 from fivespot.core.agent.resources.weights import (
     IDLE,
@@ -30,7 +31,7 @@ SHORTAGE: Final = "memory-shortage"
 
 def in_force(state: Path = STATE) -> bool:
     """Whether the pods of this host have the low weight and the memory limit now. In a pod, this is False."""
-    return (state / _IN_FORCE).exists() and not (state / NO_LIMIT).exists()
+    return (state / _IN_FORCE).is_file() and not (state / NO_LIMIT).is_file()
 
 
 def has_processes(group: Path) -> bool:
@@ -77,7 +78,7 @@ class Weights:
         Raises:
             FivespotError: a weight is refused. The others are restored.
         """
-        (self._state / _IN_FORCE).unlink(missing_ok=True)
+        set_mark(self._state / _IN_FORCE, on=False)
         return self._apply(frozenset())
 
     def _apply(self, parties: frozenset[Party]) -> Values:
@@ -90,10 +91,7 @@ class Weights:
         try:
             return self._originals.apply(planned, self._write)
         finally:
-            if parties and pods_yield(self._read_files()):
-                (self._state / _IN_FORCE).touch()
-            else:
-                (self._state / _IN_FORCE).unlink(missing_ok=True)
+            set_mark(self._state / _IN_FORCE, on=bool(parties) and pods_yield(self._read_files()))
 
     def _folder(self, controller: str, group: str) -> Path:
         return self._mount / group if self._is_v2 else self._mount / controller / group
