@@ -19,6 +19,7 @@ from fivespot.core.agent.owner.status import LAST_RESORT
 from fivespot.core.errors import InvalidSpec
 
 SOCKET: Final = Path("/run/5spot/agent.sock")
+_BUSY: Final = "The agent runs, but has not answered in time. Try again, with sudo if you can."
 
 socket_option = setting(
     "--socket",
@@ -55,7 +56,8 @@ def request_command(until: str | None, socket: Path, proc_root: str, *, cancel: 
     """Ask for this machine back now, or keep it for a while.
 
     This is for the user who is logged in at the machine's screen, for root, and for the group that
-    `request_group` in the configuration names (by default fivespot).
+    `request_group` in the configuration names (by default fivespot). Only root and that group may shorten
+    or cancel the --until of another user.
 
     The exit status is 0 if the cluster has the request. Without --until, it is also 0 if the machine is
     not lent.
@@ -86,6 +88,8 @@ def _seconds_of(text: str) -> int:
 def _ask(path: Path, question: bytes, procfs: Procfs) -> None:
     try:
         ok, lines = json.loads(local_socket.ask(path, question))
+    except TimeoutError:
+        ok, lines = False, [_BUSY, LAST_RESORT]
     except (OSError, ValueError):
         ok, lines = False, [f"No agent answers at {path}, so your programs may not give this machine back."]
         if procfs.kubernetes_process():

@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
+from threading import Thread
 from typing import Final, NoReturn
 
 import attrs
@@ -19,8 +20,15 @@ _MOST_OPTION_BYTES: Final = 1024
 """Python's limit for getsockopt: 256 groups."""
 _MOST_BYTES: Final = 2**17
 _MOST_WAITING: Final = 32
+_QUEUE: Final = 64
+"""Connections that the kernel holds for us. Each round can take all of them."""
+_THREADS_OF_USER: Final = 2
+_THREADS: Final = 8
+"""For all users but root, who must not wait for them."""
+_ONE_SECOND: Final = struct.pack("l", 1).ljust(16, b"\0")
+"""A timeval, also for a 32-bit system with a time of 64 bits."""
 _PAUSE: Final = 0.1
-"""Seconds after each caller. The agent has a real-time priority, and every user may call."""
+"""Seconds after each round. The agent has a real-time priority, and every user may call."""
 
 
 @attrs.frozen(kw_only=True)
@@ -52,56 +60,108 @@ def listen(path: Path) -> socket.socket:
     with _socket() as server:
         server.bind(str(path))
         path.chmod(0o666)
-        server.listen()
+        server.listen(_QUEUE)
         return server.dup()
 
 
 def serve(server: socket.socket, answer: Callable[[bytes, Caller], bytes]) -> NoReturn:
-    """Answer the callers that have sent their question. The user with the fewest connections goes first."""
+    """Answer the callers that have sent their question, each in a thread. One answer begins in each round.
+
+    Root goes first, and then the user with the fewest connections.
+    """
     server.settimeout(0)
     waiting: dict[socket.socket, Caller] = {}
+    answering: dict[Thread, int] = {}
     while True:
         select.select([server, *waiting], [], [])
         _accept(server, waiting)
-        if asking := select.select(waiting, [], [], 0)[0]:
-            with suppress(OSError), min(asking, key=_connections_of_user(waiting)) as connection:
-                caller = waiting.pop(connection)
-                connection.send(answer(connection.recv(64), caller))
+        answering = {thread: uid for thread, uid in answering.items() if thread.is_alive()}
+        busy = Counter(answering.values())
+        counts = Counter(caller.uid for caller in waiting.values())
+        asking = [it for it in _asking(waiting) if _has_thread(waiting[it].uid, busy)]
+        if asking:
+            connection = min(asking, key=lambda it: waiting[it].uid and counts[waiting[it].uid])
+            caller = waiting.pop(connection)
+            thread = Thread(target=_answer, args=(connection, caller, answer), name="answer", daemon=True)
+            answering[thread] = caller.uid
+            thread.start()
         time.sleep(_PAUSE)
 
 
+def _has_thread(uid: int, busy: Counter[int]) -> bool:
+    return busy[uid] < _THREADS_OF_USER and (uid == 0 or busy.total() - busy[0] < _THREADS)
+
+
+def _answer(connection: socket.socket, caller: Caller, answer: Callable[[bytes, Caller], bytes]) -> None:
+    with suppress(OSError), connection:
+        connection.send(answer(connection.recv(64), caller))
+
+
+def _asking(waiting: dict[socket.socket, Caller]) -> list[socket.socket]:
+    """Return the connections that have a question. Close those whose caller has left without one."""
+    asking = []
+    for connection in select.select(waiting, [], [], 0)[0]:
+        with suppress(OSError):
+            if connection.recv(1, socket.MSG_PEEK):
+                asking.append(connection)
+                continue
+        del waiting[connection]
+        connection.close()
+    return asking
+
+
 def _accept(server: socket.socket, waiting: dict[socket.socket, Caller]) -> None:
-    """Add new connections to `waiting`. If it is full, close the oldest one of the user who has the most."""
+    """Add new connections to `waiting`. If it is full, close the oldest of the user who has the most."""
+    new: dict[socket.socket, int] = {}
     with suppress(OSError):
-        for _ in range(_MOST_WAITING):
+        # The kernel queues one more than it is asked to.
+        for _ in range(_QUEUE + 1):
             connection = server.accept()[0]
-            connection.settimeout(0)
-            waiting[connection] = _caller(connection)
-            if len(waiting) > _MOST_WAITING:
-                with max(waiting, key=_connections_of_user(waiting)) as oldest:
-                    del waiting[oldest]
+            new[connection] = _credentials(connection)[1]
+    of_user: dict[int, list[socket.socket]] = {}
+    for connection, uid in ({it: caller.uid for it, caller in waiting.items()} | new).items():
+        of_user.setdefault(uid, []).append(connection)
+    for _ in range(len(waiting) + len(new) - _MOST_WAITING):
+        with of_user[max(of_user, key=lambda uid: (len(of_user[uid]), uid != 0))].pop(0) as oldest:
+            waiting.pop(oldest, None)
+            new.pop(oldest, None)
+    for connection in new:
+        connection.settimeout(0)
+        waiting[connection] = _caller(connection)
 
 
-def _connections_of_user(waiting: dict[socket.socket, Caller]) -> Callable[[socket.socket], int]:
-    counts = Counter(caller.uid for caller in waiting.values())
-    return lambda connection: counts[waiting[connection].uid]
+def ask(path: Path, question: bytes, seconds: float = 20) -> bytes:
+    """Return the agent's answer. If the agent has no room for the connection, try again.
 
-
-def ask(path: Path, question: bytes) -> bytes:
-    """Return the agent's answer. Raise OSError if no agent answers."""
-    with _socket() as connection:
-        connection.settimeout(20)
-        connection.connect(str(path))
-        connection.send(question)
-        return connection.recv(_MOST_BYTES)
+    Raises:
+        TimeoutError: an agent listens, but has not answered in time.
+        OSError: no agent listens.
+    """
+    deadline = time.monotonic() + seconds
+    while (left := deadline - time.monotonic()) > 0:
+        with _socket() as connection, suppress(BlockingIOError, BrokenPipeError, ConnectionResetError):
+            # With Python's timeout, a full queue fails at once. With the kernel's, we wait for a free place.
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, _ONE_SECOND)
+            connection.connect(str(path))
+            connection.settimeout(left)
+            connection.send(question)
+            if answer := connection.recv(_MOST_BYTES):
+                return answer
+        time.sleep(_PAUSE / 10)
+    raise TimeoutError
 
 
 def _socket() -> socket.socket:
     return socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
 
 
+def _credentials(connection: socket.socket) -> tuple[int, ...]:
+    """Return the caller's pid, uid and gid."""
+    return struct.unpack("iII", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
+
+
 def _caller(connection: socket.socket) -> Caller:
-    pid, uid, gid = struct.unpack("iII", connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
+    pid, uid, gid = _credentials(connection)
     try:
         packed = connection.getsockopt(socket.SOL_SOCKET, _SO_PEERGROUPS, _MOST_OPTION_BYTES)
         others = list(memoryview(packed).cast("I"))

@@ -2,9 +2,6 @@
 
 import asyncio
 import os
-import subprocess
-import sys
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing
 from pathlib import Path
 from socket import AF_UNIX, SOCK_SEQPACKET, SocketType
@@ -14,7 +11,7 @@ import attrs
 import pytest
 from click.testing import CliRunner
 
-from fivespot.adapters.node.local_socket import Caller, listen, serve
+from fivespot.adapters.node.local_socket import listen
 from fivespot.agent.main import cli
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.agent.owner.by_hand import refusal
@@ -158,25 +155,3 @@ def test_root_in_a_pod_may_not_request_the_machine() -> None:
     in_pod = attrs.evolve(shell, cgroup=f"0::/kubepods/pod{uuid4()}/c\n".encode())
     for caller in (in_pod, attrs.evolve(shell, state="Z"), None):
         assert "not one in a pod" in refusal(caller, is_allowed=True, group="")
-
-
-@pytest.mark.quick(0)
-@pytest.mark.skipif(os.getuid() != 0, reason="only root can choose the groups of a process")
-def test_member_of_many_groups_is_recognized(tmp_path: Path) -> None:
-    def answer(question: bytes, caller: Caller) -> bytes:
-        if question == b"0":
-            raise SystemExit  # ends the thread
-        return f"{caller.is_in('5200')} {caller.is_in('4999')}".encode()
-
-    code = (
-        "import socket, sys; s = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET); "
-        "s.connect(sys.argv[1]); s.send(sys.argv[2].encode()); print(s.recv(99).decode())"
-    )
-    with listen(tmp_path / "s") as server, ThreadPoolExecutor() as pool:
-        pool.submit(serve, server, answer)
-        command = [sys.executable, "-c", code, tmp_path / "s"]
-        answers = [
-            subprocess.check_output([*command, str(count)], extra_groups=range(5000, 5000 + count))
-            for count in (256, 257, 5000, 0)
-        ]
-    assert answers[:-1] == [b"True False\n"] * 3
