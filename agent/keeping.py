@@ -3,17 +3,21 @@
 from datetime import UTC, datetime
 from pathlib import Path
 from threading import Lock
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from fivespot.adapters.kube.client.errors import ApiError, Conflict, Forbidden, Invalid
 from fivespot.adapters.node.waiting import read_keep, write_keep
 from fivespot.agent.presence import uptime
 from fivespot.agent.status import Status
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.owner.keeping import Keep, keep_on
+from fivespot.core.agent.owner.authors import Asker, ends_after, overruling_author
+from fivespot.core.agent.owner.keeping import Keep, keep_of, keep_on
+from fivespot.core.instant import format_instant
 
 if TYPE_CHECKING:
     from fivespot.core.ports import ReclaimRequester
+
+_ROOT: Final = Asker(0, is_privileged=True)
 
 
 class Keeper:
@@ -22,6 +26,7 @@ class Keeper:
     def __init__(self, folder: Path | None, status: Status) -> None:
         self._folder, self._status, self._lock = folder, status, Lock()
         self.keep: Keep | None = None
+        self._node: NodeState | None = None
         self.has_failed, self.refusals = False, 0
         """Whether the last write has failed, and how many in a row were refused."""
         try:
@@ -35,14 +40,27 @@ class Keeper:
         """Return the end that this Node does not have yet. One that has passed takes the request back."""
         return keep.waiting(node, now, uptime()) if (keep := self.keep) else None
 
-    def ask(self, until: datetime) -> None:
-        """Take a new end."""
+    def ask(self, until: datetime, asker: Asker = _ROOT) -> int | None:
+        """Take a user's new end, and log it. Return the uid of another user whose later end stays."""
         with self._lock:
-            self._store(Keep(until, max((until - datetime.now(UTC)).total_seconds(), 0), uptime()))
+            now, since_boot = datetime.now(UTC), uptime()
+            before = self.keep.ends(self._node, now, since_boot) if self.keep else {}
+            ends = ends_after(before, asker, until, now)
+            author = overruling_author(ends, until)
+            if author is None or asker.uid in before:
+                self._store(keep_of(ends, now, since_boot))
+        wish = f"`request --until {format_instant(until)}`" if now < until else "`request --cancel`"
+        if author is None:
+            self._status.log("info", f"accepted {wish}", uid=asker.uid)
+        else:
+            why = f"uid {author} keeps this machine until {format_instant(ends[author])}"
+            verb = "changed only the user's own end by" if asker.uid in before else "refused"
+            self._status.log("warning", f"{verb} {wish}: {why}", uid=asker.uid)
+        return author
 
     def deliver(self, client: "ReclaimRequester", node: NodeState) -> NodeState:
         """Try to write the waiting end, and return the Node. Raise Conflict if the Node has changed."""
-        keep, now = self.keep, datetime.now(UTC)
+        keep, now, self._node = self.keep, datetime.now(UTC), node
         until, self._stays = self.waiting(node, now), self._stays or node.is_plain
         try:
             if node.is_plain and until is not None and (now < until or node.kept_until):
@@ -60,8 +78,9 @@ class Keeper:
         with self._lock:
             # A Node of Cluster API cannot be kept. A plain Node looks the same until its machine claims it.
             settled = node.is_plain or (until is not None and (until <= now or not self._stays))
-            if self.keep is keep and settled and keep != keep_on(node):
-                self._store(keep_on(node))
+            found = keep_on(node, keep, written=until is not None)
+            if self.keep is keep and settled and keep != found:
+                self._store(found)
         return node
 
     def _store(self, keep: Keep | None) -> None:

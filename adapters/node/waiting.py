@@ -72,6 +72,7 @@ def _keep(content: bytes) -> Keep:
         stored_seconds(it["seconds"]),
         None if uptime is None else stored_seconds(uptime),
         typed(it["node_uid"], str),
+        tuple((typed(uid, int), stored_seconds(before)) for uid, before in it.get("authors", ())),
     )
 
 
@@ -82,6 +83,6 @@ def write_keep(folder: Path, keep: Keep | None) -> None:
     else:
         folder.mkdir(exist_ok=True)
         record = {**attrs.asdict(keep), "boot_id": host_identity().boot_id}
-        write_state(folder / RECORD_NAME, json.dumps(record, default=format_instant).encode())
+        write_state(folder / RECORD_NAME, json.dumps(record, default=format_instant).encode(), 0o600)
     waiting = None if keep is None or keep.node_uid else f"{format_instant(keep.until)}\n".encode()
     write_state(folder / WAITING_NAME, waiting)

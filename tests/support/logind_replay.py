@@ -39,6 +39,7 @@ class Logind:
         self.other_locks: dict[str, str] = {}
         """What each other program has locked."""
         self.suspends = 0
+        self.uid, self.hangs = 1000, False
         self.obeys_only_root = False
         """Whether the caller of `SetLockedHint` is refused, as the agent in a pod is."""
         self._locks: dict[int, str] = {}
@@ -146,7 +147,7 @@ class Logind:
                 message = self._bus.receive(timeout=0.005)
             except TimeoutError:
                 continue
-            if message.header.message_type is MessageType.method_call:
+            if message.header.message_type is MessageType.method_call and not self.hangs:
                 self._answer(message)
 
     def _answer(self, call: Message) -> None:
@@ -159,7 +160,9 @@ class Logind:
         session = self.sessions.get(call.header.fields[HeaderFields.path].rpartition("/")[2])
         match call.header.fields[HeaderFields.member], call.body:
             case "ListSessions", _:
-                listed = [(it, 1000, "owner", "seat0", f"{_TOP}/session/{it}") for it in list(self.sessions)]
+                listed = [
+                    (it, self.uid, "owner", "seat0", f"{_TOP}/session/{it}") for it in list(self.sessions)
+                ]
                 reply("a(susso)", (listed,))
             case "ListInhibitors", _:
                 reply(

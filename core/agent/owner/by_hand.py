@@ -27,19 +27,33 @@ class Answer(NamedTuple):
     lines: list[str]
 
 
-def refusal(caller: ProcessFacts | None, *, is_allowed: bool, group: str) -> str:
+def refusal(caller: ProcessFacts | None, *, is_allowed: bool | None, group: str) -> str:
     """Return why a process may not request the machine back, or "". An ending process hides its pod.
 
-    `is_allowed`: its user is root, a member of the group, or the user of the active local session.
+    `is_allowed`: its user is root, a member of the group, or the user of the active local session. It is
+    None if logind has not answered.
     """
     if caller is None or caller.cgroup is None or caller.is_dead or caller.in_pod:
         return "Only a program of the host may request this machine back, not one in a pod."
+    if is_allowed is None:
+        return "logind does not say who is logged in at the screen. Try again, or use sudo."
     if not is_allowed:
         return (
             f"Only root and members of the group {group} may request this machine back, and the user who "
             "is logged in at its screen. Use sudo, or ask your IT department."
         )
     return ""
+
+
+def answer_to_overruled(author: int, group: str) -> Answer:
+    """Return the answer to a user who would shorten the keep of the user with the uid `author`."""
+    return Answer(
+        ok=False,
+        lines=[
+            f"The user with uid {author} keeps this machine for longer; `5spot-agent status` shows the end.",
+            f"Only that user, root and members of the group {group} may shorten or cancel that time.",
+        ],
+    )
 
 
 def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> Answer:

@@ -1,5 +1,6 @@
 """`5spot-agent request --until`: the owner keeps a plain Node closed, by an annotation with the end."""
 
+from collections.abc import Mapping
 from datetime import datetime, timedelta
 from typing import Any, Final
 
@@ -33,12 +34,20 @@ class Keep:
         seconds: from the request to its end.
         uptime: seconds from the boot to the request; None after a reboot.
         node_uid: of the Node that has the end; empty while it waits.
+        authors: the uid of each user who has asked, and the seconds by which that user's end is before
+            `until`. So they follow a change of the clock. A keep without authors is anybody's.
     """
 
     until: datetime
     seconds: float = LONGEST_KEEP.total_seconds()
     uptime: float | None = None
     node_uid: str = ""
+    authors: tuple[tuple[int, float], ...] = ()
+
+    def ends(self, node: NodeState | None, now: datetime, uptime: float) -> dict[int, datetime]:
+        """Return the end of each author, by the host's present clock."""
+        end = later(self.until, -node.skew) if node and self.node_uid else self.waiting(node, now, uptime)
+        return {uid: end - timedelta(seconds=before) for uid, before in self.authors} if end else {}
 
     def waiting(self, node: NodeState | None, now: datetime, uptime: float) -> datetime | None:
         """Return the end that this Node lacks, by the host's present clock. One that has passed cancels."""
@@ -57,9 +66,20 @@ class Keep:
         return min(self.until if abs(counted - self.until) < timedelta(seconds=1) else counted, latest)
 
 
-def keep_on(node: NodeState) -> Keep | None:
-    """Return the keep that a Node has."""
-    return Keep(later(node.kept_until, node.skew), node_uid=node.uid) if node.kept_until else None
+def keep_of(ends: Mapping[int, datetime], now: datetime, uptime: float) -> Keep:
+    """Return the waiting keep for the ends of these users. Without an end, it cancels."""
+    until = max(ends.values(), default=CANCELLED)
+    authors = tuple((uid, (until - end).total_seconds()) for uid, end in ends.items())
+    return Keep(until, max((until - now).total_seconds(), 0), uptime, authors=authors)
+
+
+def keep_on(node: NodeState, before: Keep | None = None, *, written: bool = False) -> Keep | None:
+    """Return the keep that a Node has. Its authors stay if it is the same, or was just `written`."""
+    if node.kept_until is None:
+        return None
+    until = later(node.kept_until, node.skew)
+    authors = before.authors if before and (written or before.until == until) else ()
+    return Keep(until, node_uid=node.uid, authors=authors)
 
 
 def why_not_until(until: datetime, now: datetime) -> str:

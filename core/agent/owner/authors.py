@@ -1,0 +1,35 @@
+"""Who may shorten a `request --until`. Each user has an end of their own, and the latest one counts."""
+
+from collections.abc import Mapping
+from datetime import datetime
+
+import attrs
+
+
+@attrs.frozen
+class Asker:
+    """The user who runs `request`. Root and the members of `request_group` are privileged."""
+
+    uid: int
+    is_privileged: bool = False
+
+
+def ends_after(
+    ends: Mapping[int, datetime], asker: Asker, until: datetime, now: datetime
+) -> dict[int, datetime]:
+    """Return the end of each user, by uid, after a request. An `until` that has passed cancels.
+
+    A privileged user shortens all ends. Another user changes only their own, and gets none by a request
+    that the end of somebody else overrules.
+    """
+    running = {uid: end for uid, end in ends.items() if now < end}
+    if asker.is_privileged:
+        running = {uid: min(end, until) for uid, end in running.items()}
+    if asker.uid in running or all(end <= until for end in running.values()):
+        running[asker.uid] = until
+    return {uid: end for uid, end in running.items() if now < end}
+
+
+def overruling_author(ends: Mapping[int, datetime], until: datetime) -> int | None:
+    """Return the user who keeps the host for longer than `until`; None if there is none."""
+    return max((uid for uid, end in ends.items() if end > until), key=ends.__getitem__, default=None)
