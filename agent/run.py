@@ -88,7 +88,7 @@ _HUNG: Final = 30
 )
 @setting(
     "--owner-first-dir",
-    type=click.Path(file_okay=False, readable=False, path_type=Path),
+    type=click.Path(readable=False, path_type=Path),
     default=STATE,
     metavar="DIR",
     help="The --state-dir of `owner-first`.",

@@ -10,7 +10,7 @@ from typing import Final, TypeVar
 
 import attrs
 
-from fivespot.adapters.node.files import file_stamp, remove_file, replace_file
+from fivespot.adapters.node.files import file_stamp, kept_path, remove_file, replace_file, staged_path
 from fivespot.core.instant import parse_instant
 
 _T = TypeVar("_T")
@@ -74,16 +74,23 @@ def write_state(path: Path, content: bytes | None, mode: int = 0o644) -> bool:
     Raises:
         OSError: the write has failed for another reason.
     """
+    if not all(map(_is_free, (path, staged_path(path), kept_path(path)))):
+        return False
+    if content is None:
+        remove_file(path)
+    else:
+        replace_file(path, content, mode)
+    return True
+
+
+def _is_free(path: Path) -> bool:
+    """Delete an empty folder at this path, and return whether a file can take the place."""
     if os.path.isdir(path) and not path.is_symlink():  # noqa: PTH112 - pathlib may raise
         try:
             path.rmdir()
         except OSError:
             DAMAGE.report(path, "it is a folder", "nothing is stored there until you delete it")
             return False
-    if content is None:
-        remove_file(path)
-    else:
-        replace_file(path, content, mode)
     return True
 
 
