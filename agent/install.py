@@ -13,6 +13,7 @@ from fivespot.adapters.node.files import read_file
 from fivespot.adapters.node.weights import STATE
 from fivespot.adapters.options import is_given, setting
 from fivespot.agent import run
+from fivespot.agent.hidden_files import hidden_file_problem
 from fivespot.agent.host_upkeep import manage
 from fivespot.agent.lists import read_copy
 from fivespot.agent.options import config_option, while_labelled
@@ -175,6 +176,10 @@ def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
     missing = f"this host has no kubeconfig at {' or '.join(kubeconfigs)}"
     if new.is_the_pods and not found:
         raise FivespotError(f"{missing}; name the kubelet's kubeconfig with --kubeconfig")
+    if problem := hidden_file_problem([found] if found else kubeconfigs, new.text):
+        if not service.has_own_view():
+            raise FivespotError(f"{problem}. Nothing was changed")
+        click.echo(f"Warning: unless a drop-in of the unit allows it, {problem}", err=True)
     if folder := installer.open_folder():
         problem = (
             f"a user other than root can replace {service.PROGRAM} through {folder}; "

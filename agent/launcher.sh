@@ -63,7 +63,7 @@ flaw() {
 
 # Print the Python to use. Without one, print the reasons and fail.
 choose() {
-    PATH=/usr/bin:/bin IFS='
+    IFS='
 '
     refused= seen=
     # find fails in a working folder that the user cannot read.
@@ -81,10 +81,23 @@ choose() {
     return 1
 }
 
+# Print each program that the checks need and the host lacks.
+missing_tools() {
+    for tool in find readlink sed; do command -v "$tool" >/dev/null || printf '%s, ' "$tool"; done
+}
+
+# NixOS has its programs in the last folder.
+tools=/usr/bin:/bin:/run/current-system/sw/bin
+missing=$(PATH=$tools && missing_tools)
+[ "$missing" ] && printf '%s\n' "Error: the agent cannot check the Python of this host without ${missing%, } in $tools. \
+Install or link them there" >&2 && exit 69
+
 # These save half a megabyte.
 export LC_ALL=C MALLOC_ARENA_MAX=1
 # By -X5spot-agent, the running agent knows that this Python is no program of the owner.
-found=$(choose) && exec "$found" -X5spot-agent -Xutf8 -IBS -- "$0" "$@"
+found=$(PATH=$tools && choose) && exec "$found" -X5spot-agent -Xutf8 -IBS -- "$0" "$@"
 printf '%s\n' "Error: this host has no Python 3.11 or later in /usr/bin or /usr/local/bin that only root can change$found. \
-Install the distribution's python3, or use the static file 5spot-agent of a release or of \`make agent\`" >&2
+Install a package of Python 3.11 or later, such as python3.12 on RHEL 9; an older python3 can stay as it is. \
+If such a Python is in another folder, link it as /usr/local/bin/python3.NN. \
+Or build the static file 5spot-agent on Debian 12 with \`make agent\`, which needs no Python here" >&2
 exit 69

@@ -27,6 +27,7 @@ _NO_PYTHON: Final = 69
 """The exit status of agent/launcher.sh on a host without a Python that it may use."""
 _TRIAL: Final = 120
 """Seconds in which a new archive has to print its version."""
+_MOST_LINES: Final = 5
 _INTERRUPTS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
@@ -151,7 +152,10 @@ def _try_archive(path: Path, *, may_wait: bool) -> str:
         )
     except subprocess.TimeoutExpired:
         raise FivespotError(f"the new agent has hung for {_TRIAL} seconds. Nothing was changed") from None
-    last = done.stderr.decode(errors="replace").strip().rpartition("\n")[2].removeprefix("Error: ")
+    lines = done.stderr.decode(errors="replace").strip().splitlines()
+    # The cause ends a traceback, but the shell and the loader print it before the launcher's message.
+    shown = lines[-1:] if b"Traceback" in done.stderr else list(dict.fromkeys(lines))[-_MOST_LINES:]
+    last = "; ".join(line.removeprefix("Error: ") for line in shown)
     if done.returncode == 0:
         return ""
     if done.returncode != _NO_PYTHON:

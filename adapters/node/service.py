@@ -1,5 +1,6 @@
 """The agent as a systemd service of this host."""
 
+import re
 from pathlib import Path
 from typing import Final
 
@@ -41,6 +42,14 @@ def is_running(root: str, *, owner_first: bool) -> bool:
 def installed_unit(root: str) -> str:
     """Return the text of the agent's unit on the host with this root folder; empty if there is none."""
     return (read_file(Path(root, UNIT.relative_to("/"))) or b"").decode(errors="replace")
+
+
+def has_own_view() -> bool:
+    """Whether an administrator's drop-in changes which files the agent's service can read, or uses."""
+    setting = re.compile(
+        rb"(?m)^\s*(ProtectHome|PrivateTmp|Bind(ReadOnly)?Paths|Environment.*KUBECONFIG)\s*="
+    )
+    return any(setting.search(read_file(it) or b"") for it in Path(f"{UNIT}.d").glob("*.conf"))
 
 
 def own_unit() -> str:

@@ -13,6 +13,8 @@ PROXY_FILE: Final = "/etc/5spot/proxy.env"
 """Only root may read it: a proxy's URL may have a password, and every user can read a unit."""
 REMOVED: Final = 3
 """The exit code of an agent that is no longer wanted on its host."""
+HIDDEN_FOLDERS: Final = ("/home", "/root", "/run/user", "/tmp", "/var/tmp")  # noqa: S108
+"""What ProtectHome and PrivateTmp hide from the agent (systemd.exec(5))."""
 
 _AGENT: Final = """\
 # Written by `5spot-agent install`. `5spot-agent uninstall` removes it.
@@ -45,7 +47,15 @@ exec systemd-run --collect --no-block {program} uninstall'
 Some kernels refuse the
 # real-time priority in a service; then the nice value has to do.
 Nice=-10
-ExecStartPost=-+chrt --all-tasks --fifo --pid 1 $MAINPID
+# On cgroup v2, a kernel that schedules real-time groups cannot enable the cpu controller beside a real-time
+# service, and the kubelet needs that controller. So the kernel has to be known to have no such groups.
+ExecStartPost=-+/bin/sh -c '\\
+  has() {{ zcat -f /proc/config.gz /boot/config-%v /lib/modules/%v/config 2>/dev/null | grep -qx "$$1"; }}; \\
+  if test ! -e /sys/fs/cgroup/cgroup.controllers || has "# CONFIG_RT_GROUP_SCHED is not set" || \\
+    {{ has CONFIG_RT_GROUP_SCHED_DEFAULT_DISABLED=y && ! grep -q "rt.group.sched=[^0]" /proc/cmdline; }}; \\
+  then exec chrt --all-tasks --fifo --pid 1 "$$MAINPID"; \\
+  else echo "no real-time priority: the kernel has CONFIG_RT_GROUP_SCHED, or its configuration is unknown"; \\
+  fi'
 
 CapabilityBoundingSet=CAP_NET_ADMIN CAP_SYS_PTRACE
 NoNewPrivileges=yes

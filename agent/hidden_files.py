@@ -1,0 +1,55 @@
+"""Finds the files that the agent's service would need, but that its unit hides from it."""
+
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+
+from fivespot.adapters.kube.client.config.files import Entry, Files, merge
+from fivespot.adapters.kube.client.errors import NoCluster
+from fivespot.adapters.node.files import read_file
+from fivespot.adapters.node.links import real_path
+from fivespot.adapters.node.service import CONFIG
+from fivespot.core.agent.install.units import HIDDEN_FOLDERS
+
+
+def hidden_file_problem(kubeconfigs: Sequence[str], text: bytes | None) -> str:
+    """Return why a service with one of these kubeconfigs and this list cannot work; empty if it can."""
+    for path, what, remedy in _needed(kubeconfigs, text):
+        if folder := _hiding_folder(path):
+            return f"the service cannot read {what}, because systemd hides {folder} from it; {remedy}"
+    return ""
+
+
+def _needed(kubeconfigs: Sequence[str], text: bytes | None) -> Iterator[tuple[str, str, str]]:
+    """Yield the path of each file, its description, and the remedy."""
+    for path in kubeconfigs:
+        remedy = f"copy it to a folder such as {CONFIG.parent}, and name the copy"
+        yield path, f"the kubeconfig {path}", f"{remedy} with --kubeconfig"
+        for field, named in _named_files(path):
+            yield named, f"{named}, the {field} of {path}", f"{remedy} in the kubeconfig"
+    if text is not None:
+        # `install` replaces a link only if the content changes.
+        list_path = CONFIG if read_file(CONFIG) == text else CONFIG.parent
+        yield str(list_path), f"the list {CONFIG}", "replace the link by a copy"
+
+
+def _named_files(kubeconfig: str) -> Iterator[tuple[str, str]]:
+    """Yield the fields and files of the agent's context. A join may replace an invalid kubeconfig."""
+    with suppress(NoCluster):
+        merged = merge([kubeconfig], Files())
+        context = merged.contexts.get(merged.current or min(merged.contexts, default=""), Entry())
+        cluster = merged.clusters.get(context.text("cluster"), Entry())
+        user = merged.users.get(context.text("user"), Entry())
+        fields = {"certificate-authority": cluster, "client-certificate": user, "client-key": user}
+        # Without its file, the agent uses the token itself.
+        for field, entry in (fields if user.text("token") else {**fields, "tokenFile": user}).items():
+            if path := entry.path(field):
+                yield field, str(path)
+
+
+def _hiding_folder(path: str) -> str:
+    """Return the hidden folder through which a path leads, also by links; empty if there is none."""
+    visited: list[bytes] = []
+    real_path(os.fsencode(path), b"", visited.append)
+    # /home may be a link to /var/home.
+    return next((it for it in HIDDEN_FOLDERS if real_path(os.fsencode(it), b"") in visited), "")
