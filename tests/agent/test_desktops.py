@@ -76,6 +76,16 @@ def test_greeter_of_light_locker_locks_the_desk(logind: Logind) -> None:
     followed.sees(Sign.UNLOCKED, UNLOCK, UNLOCK)
 
 
+def test_login_at_a_greeter_is_no_report_of_a_lock(logind: Logind) -> None:
+    logind.log_in("greeter", Class="greeter")
+    followed = Followed(logind)
+    logind.log_in("sway", Active=False)
+    followed.sees(None, LOGIN)
+    logind.change("greeter", Active=False)
+    logind.change("sway", Active=True)
+    followed.sees(Sign.LOCK_UNREPORTED, UNLOCK)
+
+
 def test_switch_to_an_empty_terminal_is_no_lock(logind: Logind) -> None:
     """NVIDIA's driver makes one at each suspend."""
     logind.log_in("sway")
@@ -116,7 +126,7 @@ def test_lock_that_cannot_be_restored_is_not_away(logind: Logind) -> None:
     followed.await_list()
     followed.sees(Sign.LOCK_UNREPORTED)
     logind.gdm_unlocks("desk")
-    followed.sees(Sign.LOCK_UNREPORTED, UNLOCK)
+    followed.sees(Sign.UNLOCKED, UNLOCK)
 
 
 class Laptop:

@@ -39,7 +39,7 @@ class Session:
         role: its class, such as `user`, `user-early` or `greeter`.
         desktop: its name, such as `KDE`, if the display manager has told logind.
         locked: what the desktop has reported. It stays False on a desktop that reports nothing.
-        has_locked: whether it has ever reported a lock or lost its seat, as far as this agent knows.
+        has_locked: whether it has ever reported a lock or an unlock, as far as this agent knows.
         displaced: whether another session has had its seat since it was last active.
         state: `closing` after a logout, while some of its processes remain.
         active, remote, uid, seat: whether it has the screen of its seat, and whose it is.
@@ -104,7 +104,7 @@ class Session:
         """Return the session with what the others show of it. A switch to an empty terminal shows nothing."""
         if self.displaced or not (self.is_desktop and _is_behind(self, sessions)):
             return self
-        return attrs.evolve(self, has_locked=True, displaced=True)
+        return attrs.evolve(self, displaced=True)
 
     def updated(self, properties: Mapping[str, Any]) -> "Session":
         """Return the session with these properties of logind."""
