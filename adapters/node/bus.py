@@ -7,9 +7,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any, Final
 
-from jeepney import DBusAddress, DBusErrorResponse, new_method_call
+from jeepney import DBusAddress, DBusErrorResponse, Message, new_method_call
 from jeepney.bus import find_system_bus
-from jeepney.io.blocking import DBusConnection, open_dbus_connection
+from jeepney.io.blocking import DBusConnection, prep_socket
 from jeepney.wrappers import unwrap_msg
 
 from fivespot.core.errors import FivespotError
@@ -24,13 +24,20 @@ class BusError(FivespotError):
     """The bus or one of its services cannot be used. The message has the remedy."""
 
 
+class _Connection(DBusConnection):  # type: ignore[misc]
+    """Each wait for an answer ends, also that for the bus's greeting, which jeepney does not limit."""
+
+    def send_and_get_reply(self, message: Message, *, timeout: float | None = None) -> Message:
+        return super().send_and_get_reply(message, timeout=timeout or PATIENCE)
+
+
 @contextmanager
 def connected(service: str, *, descriptors: bool = False) -> Iterator[DBusConnection]:
     """Connect for the block, and raise each of its errors as a BusError that names the `service`."""
     address = "$DBUS_SYSTEM_BUS_ADDRESS"
     try:
         address = find_system_bus()
-        with open_dbus_connection("SYSTEM", enable_fds=descriptors, auth_timeout=PATIENCE) as bus:
+        with prep_socket(address, descriptors, PATIENCE) as sock, _Connection(sock, descriptors) as bus:
             yield bus
     except BusError:
         raise
@@ -45,7 +52,7 @@ def connected(service: str, *, descriptors: bool = False) -> Iterator[DBusConnec
 def call(bus: DBusConnection, to: DBusAddress, method: str, signature: str = "", *arguments: Any) -> Any:
     """Return the values of the answer, or raise DBusErrorResponse."""
     question = new_method_call(to, method, signature or None, arguments)
-    return unwrap_msg(bus.send_and_get_reply(question, timeout=PATIENCE))
+    return unwrap_msg(bus.send_and_get_reply(question))
 
 
 def value_of(bus: DBusConnection, owner: DBusAddress, name: str) -> Any:
