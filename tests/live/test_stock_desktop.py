@@ -120,8 +120,12 @@ def idle_suspend_is_refused(office: Office, refused: int, suspends: int) -> None
 
 
 def logind_restarts(office: Office) -> None:
-    """logind forgets that the screen is locked, and GNOME does not repeat it. The agent does."""
+    """logind forgets that the screen is locked, and GNOME does not repeat it. The agent does.
+
+    GDM takes the seat for a new one, and shows its greeter. The owner's next password is typed there.
+    """
     office.host.run("systemctl", "restart", "systemd-logind")
+    until("GDM shows its greeter", office.desktop.shows_greeter)
     until("logind knows of the lock again", office.desktop.is_locked)
     office.agent_says(Sleep.BLOCKED.value)
     until("the agent has its sleep lock", lambda: SLEEP_LOCK in office.desktop.inhibitors())

@@ -81,9 +81,8 @@ class Gnome(Desktop):
         record = ("--unit=logind-calls", f"--property=StandardOutput=file:/{_CALLS}")
         host.run("systemd-run", *record, "busctl", "monitor", "--json=short", *matches)
         host.run("systemctl", "start", "graphical.target")
-        started = ("journalctl", "--quiet", "--grep=GNOME Shell started", f"_UID={self._uid()}")
-        wait_until(lambda: host.run(*started, check=False), seconds=90, what="GNOME runs", every=0.5)
-        self._session = host.run("loginctl", "show-user", "owner", "--value", "--property=Display").strip()
+        wait_until(lambda: self._has_started(self._uid()), seconds=90, what="GNOME runs", every=0.5)
+        self._session = self._shown("user", "owner", "Display")
 
     def _uid(self) -> int:
         return int(self.host.run("id", "--user", "owner"))
@@ -106,21 +105,45 @@ class Gnome(Desktop):
 
     def is_locked(self) -> bool:
         """Return logind's LockedHint."""
-        asked = ("loginctl", "show-session", self._session, "--value", "--property=LockedHint")
-        return self.host.run(*asked).strip() == "yes"
+        return self._shown("session", self._session, "LockedHint") == "yes"
+
+    def shows_greeter(self) -> bool:
+        """Whether GDM's greeter has the seat, and has started."""
+        return (uid := self._uid_at_seat()) != self._uid() and self._has_started(uid)
+
+    def _uid_at_seat(self) -> int:
+        session = self._shown("seat", "seat0", "ActiveSession")
+        return int(self._shown("session", session, "User"))
+
+    def _shown(self, kind: str, name: str, what: str) -> str:
+        return self.host.run("loginctl", f"show-{kind}", name, "--value", f"--property={what}").strip()
+
+    def _has_started(self, uid: int) -> bool:
+        asked = ("journalctl", "--quiet", "--grep=Registering session with GDM", f"_UID={uid}")
+        return bool(self.host.run(*asked, check=False))
+
+    def _at_keyboard(self, script: str) -> str:
+        """Run a script with the screen of the session that has the seat."""
+        shell = self.host.run("pgrep", f"--uid={self._uid_at_seat()}", "--exact", "gnome-shell").strip()
+        variables = (self.host.root / "proc" / shell / "environ").read_text().split("\0")
+        screen = (it for it in variables if it.startswith(("DISPLAY=", "XAUTHORITY=")))
+        return self.host.run("env", *screen, "sh", "-ec", script)
 
     def press(self, key: str) -> None:
         """Press a key, which also starts the idle timers again."""
-        self.as_owner("xdotool", "key", key)
+        self._at_keyboard(f"xdotool key {key}")
 
     def unlock(self) -> float:
-        """Type the password, and return the time at which Return is pressed, as `time.time` gives it."""
-        # The space opens the prompt. Return would send an empty password to a prompt that is open.
-        self.press("space")
-        asks = ("pgrep", "--full", "pam/gdm-password")
-        wait_until(lambda: self.host.run(*asks, check=False), seconds=30, what="GDM asks for the password")
-        self.as_owner("xdotool", "sleep", "1", "key", "ctrl+u", "type", _PASSWORD)
-        return float(self.as_owner("sh", "-c", "date +%s.%N && exec xdotool key Return"))
+        """Type the password at the lock screen or the greeter. Return the `time.time` of the Return key."""
+
+        def asks() -> str:
+            # The space opens the prompt. Return would send an empty password to a prompt that is open.
+            self.press("space")
+            return self.host.run("pgrep", "--full", "pam/gdm-password", check=False)
+
+        wait_until(asks, seconds=30, what="GDM asks for the password", every=0.5)
+        self._at_keyboard(f"xdotool sleep 1 key ctrl+u type {_PASSWORD}")
+        return float(self._at_keyboard("date +%s.%N; xdotool key Return"))
 
     def refused_suspends(self) -> list[str]:
         """Return the program of each call of Suspend that logind has refused. It must still run."""
