@@ -78,10 +78,9 @@ def evening(office: Office) -> None:
     await_timer(office, opens)
     until("the timer has elapsed", lambda: office.host.run("journalctl", "-q", "--unit=5spot-wake.service"))
     office.agent_says(Sleep.AWAITS_LOAN.value)
-    suspends = office.desktop.suspends()
+    assert SLEEP_LOCK in office.desktop.inhibitors()
     office.reach("Active")
     assert datetime.now(UTC) >= opens
-    assert office.desktop.suspends() == suspends
 
 
 def await_timer(office: Office, opens: datetime) -> None:
@@ -99,12 +98,17 @@ def _timers(office: Office) -> list[float]:
 
 
 def password_ends(office: Office, container: psutil.Process) -> None:
+    def may_sleep() -> bool:
+        # The owner works, so the screen does not lock again yet.
+        office.desktop.press("shift")
+        return SLEEP_LOCK not in office.desktop.inhibitors()
+
     assert container.is_running()
     office.desktop.unlock()
     until("the container has ended", lambda: not container.is_running())
     assert not office.desktop.is_locked()
     office.reach("Disabled")
-    until("the desk may sleep", lambda: SLEEP_LOCK not in office.desktop.inhibitors())
+    until("the desk may sleep", may_sleep)
 
 
 def idle_lock_lends(office: Office) -> None:

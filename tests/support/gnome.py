@@ -141,6 +141,8 @@ class Gnome(Desktop):
             self.press("space")
             return self.host.run("pgrep", "--full", "pam/gdm-password", check=False)
 
+        # Each screen has its own keyboard here. Keys at the greeter would leave the owner's session idle.
+        self.as_owner("xdotool", "key", "shift")
         wait_until(asks, seconds=30, what="GDM asks for the password", every=0.5)
         self._at_keyboard(f"xdotool sleep 1 key ctrl+u type {_PASSWORD}")
         return float(self._at_keyboard("date +%s.%N; xdotool key Return"))
