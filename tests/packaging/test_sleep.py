@@ -62,7 +62,10 @@ def lock_outlasts_logind(desk: Desk, session: str) -> None:
     desk.says("is lent")
     desktop.set_hint(session, to=False)
     until("the request", lambda: desk.scene.annotations().get(names.RECLAIM_REASON) == UNLOCK)
+    desk.await_locks()
     desktop.set_hint(session, to=True)
+    desk.scene.change(annotations={})
+    desk.says(Sleep.BLOCKED.value)
 
 
 def lock_is_in_nobodys_way(desk: Desk) -> None:

@@ -37,8 +37,8 @@ LOCK_REASONS: Final = {
 
 
 def lock_end(node: NodeState | None) -> datetime | None:
-    """Return until when a lent Node asks for the lock; None if it does not."""
-    return None if node is None or node.closed else node.awake_until
+    """Return until when a lent Node asks for the lock; None if it does not, or if the host is requested."""
+    return None if node is None or node.closed or node.requested else node.awake_until
 
 
 def wanted_sleep(node: NodeState | None, now: datetime, *, owner_there: bool) -> Sleep:

@@ -24,6 +24,7 @@ def test_lock_is_only_for_a_loan_or_the_wait_for_it(subtests: pytest.Subtests) -
         ("lent", awake, -1, Sleep.BLOCKED),
         ("no controller", awake, 0, Sleep.EXPIRED),
         ("label on a closed Node", attrs.evolve(awake, closed=True), -1, Sleep.ALLOWED),
+        ("the owner is back", attrs.evolve(awake, requested=True), -1, Sleep.ALLOWED),
         ("by day", WANTED, -8, Sleep.ALLOWED),
         ("woken", WANTED, -7, Sleep.AWAITS_LOAN),
         ("lent, before the label", attrs.evolve(LENT, wake_at=NOW), 0, Sleep.AWAITS_LOAN),
