@@ -31,6 +31,7 @@ from fivespot.core.tools.linting.embedded import pitfalls
 from fivespot.core.tools.linting.hours_left import unknown_hours
 from fivespot.core.tools.linting.queries import query_advice
 from fivespot.core.tools.linting.reservation import load_advice, memory_advice
+from fivespot.core.tools.linting.services import service_advice
 from fivespot.core.tools.linting.startup_taint import closed_taint_advice, startup_taint_pitfalls
 from fivespot.core.tools.linting.timing import timing_pitfalls
 from fivespot.core.tools.simulation.schedules import Providers, answer_in
@@ -188,6 +189,9 @@ def _programs(fleet: Fleet) -> Iterator[Finding]:
             for index, text in mistakes(entries):
                 field = f"spec.killIfCommands[{index}]"
                 yield _advice(machine, field, entries[index], text)
+            for index, entry in enumerate(entries):
+                if text := service_advice(entry):
+                    yield _advice(machine, f"spec.killIfCommands[{index}]", entry, text, Level.NOTE)
 
 
 def _references(fleet: Fleet) -> Iterator[Finding]:

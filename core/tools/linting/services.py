@@ -1,0 +1,26 @@
+"""Find entries of `killIfCommands` that match services of the system, which never end."""
+
+import re
+from typing import Final
+
+from fivespot.core.agent.config.patterns import read_entry
+
+_SERVICES: Final = {
+    r"(?:/usr/bin/)?python3(?:\.\d+)?": "services in Python, such as unattended-upgrades and firewalld,",
+    r"systemd|sshd|crond?|dbus-daemon|dockerd": "the services of this name,",
+    r"containerd|kubelet|k0s|k3s": "the services of Kubernetes,",
+}
+
+
+def service_advice(entry: str) -> str:
+    """Return the note for an entry that usual services match; empty for any other."""
+    pattern = read_entry(entry)
+    text = pattern.text.lower() if pattern.ignore_case else pattern.text
+    for names, services in _SERVICES.items():
+        if not pattern.exception and re.fullmatch(names, text):
+            return (
+                f"this also matches {services} which run all day on many hosts, and such a host is always "
+                "taken back; name the owner's script or program, and try it with "
+                "`5spot-agent match --program NAME`"
+            )
+    return ""
