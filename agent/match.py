@@ -1,8 +1,9 @@
 """`5spot-agent match`: which processes of this machine would fire now, and which nearly would."""
 
+import functools
 import json
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -12,9 +13,11 @@ import click
 from fivespot.adapters.extras import how_to_install
 from fivespot.adapters.node.details import HAS_PSUTIL, Details, details_of
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.adapters.options import setting
+from fivespot.adapters.node.workers import PATIENCE, Job
+from fivespot.adapters.options import is_given, setting
 from fivespot.agent.lists import service_follows_node
 from fivespot.agent.settings import NothingToMatch, load
+from fivespot.core.agent.config.commands import Destination, config_from, origins
 from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig
 from fivespot.core.agent.config.mistakes import config_mistakes
 from fivespot.core.agent.config.node_list import COPY_PATH, NO_LIST
@@ -40,11 +43,15 @@ class Found:
 
 @attrs.frozen
 class Survey:
-    """The result for one machine. `unreadable` counts the processes whose executable may not be read."""
+    """The result for one machine. `unreadable` counts the processes whose executable may not be read.
+
+    `hanging` has the pids of the processes that were matched only by their names, because a read hangs.
+    """
 
     processes: int
     unreadable: int
     found: tuple[Found, ...]
+    hanging: tuple[int, ...] = ()
 
 
 @click.command("match")
@@ -55,6 +62,13 @@ class Survey:
     metavar="FILE",
     help="File that names the programs to look for.",
 )
+@click.option(
+    "--program",
+    "programs",
+    multiple=True,
+    metavar="NAME",
+    help="An entry of killIfCommands to try, instead of a file; may be repeated.",
+)
 @setting(
     "--proc-root",
     type=click.Path(),
@@ -63,25 +77,37 @@ class Survey:
     help="Folder from which the command reads the processes.",
 )
 @setting("--output", "-o", type=click.Choice(["table", "json"]), default="table", help="Output format.")
-def command(config: str, proc_root: str, output: str) -> None:
+def command(config: str, programs: Sequence[str], proc_root: str, output: str) -> None:
     """Show which running programs match, and which nearly match.
 
     For a program that matches, `run` requests the machine back. This command changes nothing. It reads the
     arguments of programs, but never shows them: they may contain secrets.
 
-    Without --config, it uses the list of the installed agent.
+    Without --config and --program, it uses the list of the installed agent.
     """
-    if service_follows_node():
+    if programs:
+        if is_given("config"):
+            raise click.UsageError("--program and --config both say what to look for; give only one")
+        config = "--program"
+    elif service_follows_node():
         config = COPY_PATH
         if not Path(config).exists():
             raise NothingToMatch(NO_LIST)
-    settings = load(config)
+    settings = _config_of(programs) if programs else load(config)
     surveyed = survey(settings, Procfs(proc_root))
     if output == "json":
         click.echo(json.dumps(_as_json(config, settings, surveyed), indent=2))
         return
     for line in (*_table(surveyed), *_notes(config, settings, surveyed)):
         click.echo(line)
+
+
+def _config_of(programs: Sequence[str]) -> AgentConfig:
+    entries = origins(programs)
+    for each in entries:
+        if each.destination is Destination.NOWHERE:
+            raise click.UsageError(f"--program {each.entry!r} {each.reason}")
+    return config_from(entries)
 
 
 def survey(config: AgentConfig, procfs: Procfs) -> Survey:
@@ -91,18 +117,19 @@ def survey(config: AgentConfig, procfs: Procfs) -> Survey:
     running = procfs.itself()
     itself = Itself(pid=running.pid, family=frozenset(one for one in running.family if one[0] == running.pid))
     processes = unreadable = 0
-    found = []
+    found, hanging, jobs = [], [], []
     for pid in _pids(procfs):
-        examined = _examine(procfs, pid, matcher, itself)
-        if examined is None:
-            continue
-        facts, answer = examined
+        # Processes that hang reach their deadlines together.
+        jobs.append(Job(functools.partial(_examine, procfs, pid, matcher, itself)))
+        jobs[-1].wait(PATIENCE)
+    for facts, answer in filter(None, map(Job.result, jobs)):
+        hanging += [facts.pid] * facts.hangs
         processes += 1
         unreadable += facts.exe is None and not facts.is_kernel_thread and not facts.is_dead
         near = near_misses.of(facts, itself) if isinstance(answer, Miss) else answer
         if near is not None:
-            found.append(Found(facts, near, details_of(pid, procfs.root)))
-    return Survey(processes, unreadable, tuple(sorted(found, key=_order)))
+            found.append(Found(facts, near, details_of(facts.pid, procfs.root)))
+    return Survey(processes, unreadable, tuple(sorted(found, key=_order)), tuple(hanging))
 
 
 def _pids(procfs: Procfs) -> list[int]:
@@ -177,6 +204,12 @@ def _notes(config: str, settings: AgentConfig, surveyed: Survey) -> Iterator[str
             f"The executable of {counted(surveyed.unreadable, 'process', 'processes')} may not be read; "
             f"root, or CAP_SYS_PTRACE, sees more."
         )
+    if surveyed.hanging:
+        count = counted(len(surveyed.hanging), "process", "processes")
+        yield (
+            f"A read hangs, so only the name counts for {count}, such as {surveyed.hanging[0]}; "
+            "check the host's network mounts."
+        )
     if surveyed.found and not HAS_PSUTIL:
         yield f"psutil is not installed; to see user and start, {how_to_install('agent')}."
 
@@ -187,6 +220,7 @@ def _as_json(config: str, settings: AgentConfig, surveyed: Survey) -> dict[str, 
         "armed": settings.armed,
         "processes": surveyed.processes,
         "unreadable": surveyed.unreadable,
+        "hanging": list(surveyed.hanging),
         "fires": [
             {**_process(each), "pattern": each.answer.pattern, "field": each.answer.field.value}
             for each in surveyed.found

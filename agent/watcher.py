@@ -3,7 +3,6 @@
 import functools
 import time
 from collections.abc import Callable
-from datetime import UTC, datetime
 from threading import Event
 from typing import Final, NoReturn
 
@@ -12,28 +11,27 @@ import attrs
 from fivespot.adapters.node.detector import Choice, Detector, open_detector
 from fivespot.adapters.node.processor_time import processor_times
 from fivespot.adapters.node.procfs import Procfs
+from fivespot.adapters.node.workers import PATIENCE
 from fivespot.agent.lists import FileList, NodeList
 from fivespot.agent.load import Load
 from fivespot.agent.presence import OwnerPresence
+from fivespot.agent.programs import Programs
 from fivespot.agent.settings import NothingToMatch, UnusableConfig
 from fivespot.agent.status import Status
 from fivespot.agent.trigger_source import TriggerSource
 from fivespot.agent.unlocks import Unlocks
 from fivespot.core.agent.config.digest import list_digest
 from fivespot.core.agent.config.file import AgentConfig
-from fivespot.core.agent.matching.match import Hit, Matcher
 from fivespot.core.agent.matching.proc_events import EventsLost
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.resources.weights import OWNER_GROUP
 from fivespot.core.protocol.duties import LOAD, UNLOCK, Trigger
 from fivespot.core.protocol.heartbeat import Heartbeat
-from fivespot.core.protocol.request import reason_of_program
-from fivespot.core.text import one_line
 
 _TICK: Final = 1.0
 """Seconds between two checks of the list and of `newly_armed`."""
 _SCAN: Final = 15.0
-"""Seconds between two scans of all processes. They find programs that change their name after the start."""
+"""Seconds between two scans. They find forks, and programs that change their name after the start."""
 _RETRY: Final = 300.0
 """Seconds between two tries to use the kernel's events instead of polling."""
 
@@ -71,21 +69,13 @@ class Watcher:
     _load_cgroups: str = OWNER_GROUP
 
     def __attrs_post_init__(self) -> None:
-        self._itself = self._procfs.itself()
-        self._reported: set[tuple[int, int]] = set()
-        """The processes that match and are reported, by pid and start."""
-        self._unread: list[int] = []
-        """The pids that the current scan still has to match."""
-        self._found: set[tuple[int, int]] = set()
-        """The processes that matched since the scan began."""
-        self._running: set[tuple[int, int]] = set()
-        """The processes that match, and have not ended."""
+        self._scanning = self._running = False
         self._hidden = ""
         self._stamp = self.source.stamp()
         self.config = AgentConfig()
         """The configuration in force."""
         self.config = self.source.load() if isinstance(self.source, FileList) else self._load()
-        self._matcher = Matcher(self.config)
+        self._programs = Programs(self._procfs, self.config, self._status, self._report)
         self._detector = self._open()
         self.sources: dict[Trigger, TriggerSource] = {
             UNLOCK: Unlocks(self._report, self._status),
@@ -100,8 +90,8 @@ class Watcher:
 
     @property
     def stalled_for(self) -> float:
-        """Seconds since the last step, without suspends. A read in /proc or on dead NFS can hang."""
-        return time.monotonic() - self._stepped_at
+        """Seconds since the last step, without suspends. The read of a list on dead NFS can hang."""
+        return time.monotonic() - min(self._stepped_at, self._programs.waits_since)
 
     @property
     def triggers(self) -> tuple[Trigger, ...]:
@@ -121,14 +111,15 @@ class Watcher:
     def scan(self) -> None:
         """Match every process that runs now."""
         self._reload()
-        self._begin_scan()
-        while self._unread:
+        self._begin_scan(whole=True)
+        while self._scanning:
             self._scan_next()
+            time.sleep(0 if self._programs.has_unread else PATIENCE)
 
-    def _begin_scan(self) -> None:
+    def _begin_scan(self, *, whole: bool = False) -> None:
         self._next_scan = time.monotonic() + _SCAN
-        self._unread = self._procfs.pids()
-        self._found = set()
+        self._scanning = True
+        self._programs.begin_scan(whole=whole)
         self._hidden = self._procfs.hidden_problem()
         self._status.problem("processes", self._hidden)
         # With `awayFor`, a state counts like a program that runs: its beginning may have been missed.
@@ -137,11 +128,9 @@ class Watcher:
                 self._report(why, "")
 
     def _scan_next(self) -> None:
-        self._examine(self._unread.pop(), announced=False)
-        if not self._unread:
-            # Forget processes that have ended.
-            self._reported &= self._found
-            self._running &= self._found
+        self._programs.proceed()
+        if self._scanning and self._programs.is_done:
+            self._scanning = False
             # A heartbeat that says nothing about a trigger would look like that of an older agent.
             connecting = any(it not in self._working for it in self.triggers)
             # A heartbeat for the previous list would open a plain Node.
@@ -152,24 +141,23 @@ class Watcher:
                 self._scanned(Heartbeat(digest=list_digest(self.config), fulfilled=working, failed=failed))
 
     def _step(self) -> None:
-        """Compare the next program that starts with the configuration, and then one process of a full scan.
+        """Compare the next program that starts with the configuration, and then one process of a scan.
 
         A scan must not delay the events, because a program may run for only a millisecond.
         """
-        source = self._detector.source
+        source, programs = self._detector.source, self._programs
         try:
-            pid = source.wait(0 if self._unread else _TICK)
+            pid = source.wait(0 if programs.has_unread else _TICK if programs.is_done else PATIENCE)
         except EventsLost:
             self._status.overflows += 1
             self._status.log(
                 "warning", "the kernel dropped events, because programs start too fast; reading all processes"
             )
-            self._begin_scan()
+            self._begin_scan(whole=True)
             return
         if pid is not None:
-            self._examine(pid, announced=source.announces)
-        if self._unread:
-            self._scan_next()
+            programs.examine(pid, announced=source.announces)
+        self._scan_next()
         if time.monotonic() >= self._next_tick:
             self._tick()
 
@@ -187,8 +175,8 @@ class Watcher:
         self._lasting = [it.lasting_reason for it in self.sources.values()]
         if self._newly_armed.is_set():
             self._newly_armed.clear()
-            self._reported.clear()
-            self._begin_scan()
+            self._programs.report_again()
+            self._begin_scan(whole=True)
         elif now >= self._next_scan or (self._working, self._lasting) != before:
             # The end of a scan renews the heartbeat.
             self._begin_scan()
@@ -196,9 +184,7 @@ class Watcher:
         self._ticked()
 
     def _check_presence(self) -> None:
-        # One process that runs is enough, and a browser has dozens.
-        while self._running and not self._procfs.runs(*(first := next(iter(self._running)))):
-            self._running.remove(first)
+        self._running = self._programs.any_runs()
         signs = [source.sign for source in self.sources.values()]
         signs += [Sign.PROGRAM] if self._running else []
         signs += [Sign.UNKNOWN] if self._hidden or not self.config.armed else []
@@ -207,26 +193,6 @@ class Watcher:
     def _report(self, why: str, executable: str) -> bool:
         self.presence.interrupt()
         return self._submit(why, executable)
-
-    def _examine(self, pid: int, *, announced: bool) -> None:
-        """Match one process, and report it if it is new.
-
-        An undecided process is in the middle of an exec. The detector announces it again after the exec.
-        """
-        examined = self._procfs.examine(pid, self._matcher, self._itself, announced=announced)
-        if examined is None or not isinstance(examined[1], Hit):
-            return
-        facts, hit = examined[0], examined[1]
-        at, process = datetime.now(UTC), (facts.pid, facts.started)
-        self._found.add(process)
-        self._running.add(process)
-        if process in self._reported or not self._report(reason_of_program(hit.pattern), hit.executable):
-            return
-        self._reported.add(process)
-        self._status.matches += 1
-        # No arguments: they may hold secrets.
-        names = {"comm": _shown(facts.comm), "exe": _shown(facts.exe or b"")}
-        self._status.log("info", f"{hit.pattern} runs", at=at, pid=facts.pid, field=hit.field.value, **names)
 
     def _load(self) -> AgentConfig:
         """Return the configuration that is in force from now on, and report its problem."""
@@ -248,7 +214,8 @@ class Watcher:
             return
         self._status.log("info", f"read {self.source.name}")
         interval = self.config.poll_interval
-        self.config, self._matcher = config, Matcher(config)
+        self.config = config
+        self._programs.use(config)
         self.presence.interrupt()
         # A new detector would lose the events that wait in the present one.
         if self._detector.name is Choice.POLL and config.poll_interval != interval:
@@ -264,7 +231,3 @@ class Watcher:
     def _replace_detector(self) -> None:
         previous, self._detector = self._detector, self._open()
         previous.source.close()
-
-
-def _shown(name: bytes) -> str:
-    return one_line(name.decode("utf-8", "backslashreplace"))

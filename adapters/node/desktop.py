@@ -30,15 +30,17 @@ def desktop_programs(procfs: Procfs, uids: Collection[int]) -> tuple[set[str], d
             if (owner := folder.stat()).st_uid in uids:
                 names.add(name := (folder / "comm").read_text(errors="replace").strip())
                 if name == GNOME and owner.st_uid not in gnome:
-                    gnome[owner.st_uid] = _times_of(folder, owner.st_uid, owner.st_gid)
+                    gnome[owner.st_uid] = _times_of(procfs.environment(pid), owner.st_uid, owner.st_gid)
     return names, gnome
 
 
-def _times_of(process: Path, uid: int, gid: int) -> IdleTimes | None:
+def _times_of(environment: bytes | None, uid: int, gid: int) -> IdleTimes | None:
     """Ask as the user of a GNOME, with the variables that choose its settings. None if that fails."""
+    if environment is None:
+        return None
     is_root = os.geteuid() == 0
     try:
-        pairs = (it.partition("=") for it in os.fsdecode((process / "environ").read_bytes()).split("\0"))
+        pairs = (it.partition("=") for it in os.fsdecode(environment).split("\0"))
         done = subprocess.run(
             ["/usr/bin/gsettings", "list-recursively"],
             env={name: value for name, _, value in pairs if name in _CHOOSE_SETTINGS},

@@ -21,7 +21,7 @@ class Polling:
         self._procfs = procfs
         self._interval = interval
         self._next = time.monotonic()
-        self._seen: dict[int, bytes | None] = {}
+        self._seen: dict[int, object] = {}
         self._changed: list[int] = []
 
     def wait(self, timeout: float) -> int | None:
@@ -35,8 +35,8 @@ class Polling:
                 time.sleep(min(self._next, deadline) - now)
                 continue
             self._next = now + self._interval
-            before, self._seen = self._seen, {pid: self._procfs.cmdline(pid) for pid in self._procfs.pids()}
-            self._changed = [pid for pid, cmdline in self._seen.items() if before.get(pid) != cmdline]
+            before, self._seen = self._seen, self._procfs.fingerprints()
+            self._changed = [pid for pid, seen in self._seen.items() if before.get(pid) != seen]
         return self._changed.pop()
 
     def close(self) -> None:

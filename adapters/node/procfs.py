@@ -1,21 +1,18 @@
-"""Reads processes from /proc without a library. See proc(5).
-
-All files of a process are opened through one descriptor of its folder. So they belong to the same process,
-even if its pid is reused in between. A process that ends while it is read is no error, and neither is a file
-that may not be read. A lack of descriptors or memory is an error.
-"""
+"""Reads processes from /proc without a library. No process that hangs stops a caller: see `workers`."""
 
 import contextlib
-import errno
+import functools
 import os
-from collections.abc import Iterator
+from collections.abc import Callable
 from typing import NamedTuple
 
 import attrs
 
 from fivespot.adapters.node.links import real_path
+from fivespot.adapters.node.proc_files import LIMIT_NEW, ProcessFiles, list_pids, opened
+from fivespot.adapters.node.workers import PATIENCE, Busy, Hangs, Job, call, guarded
 from fivespot.core.agent.matching.match import NOBODY, Hit, Matcher, MatchResult, Miss, Undecided
-from fivespot.core.agent.matching.proc_stat import Stat, is_orphan_of, parse_stat
+from fivespot.core.agent.matching.proc_stat import Stat, is_orphan_of
 from fivespot.core.agent.matching.process import (
     Exclusion,
     Itself,
@@ -28,18 +25,12 @@ from fivespot.core.agent.matching.process import (
 )
 from fivespot.core.agent.matching.programs import undeleted
 
-MAX_CMDLINE = 256 * 1024
-"""Most bytes read of a command line. An argument, like a class path, has up to 128 KiB (MAX_ARG_STRLEN)."""
-
-_CHUNK = 16 * 1024
-_STAT_BYTES = 4096
 _MAX_GENERATIONS = 64
 """The most ancestors to read. While processes change their parents, the ancestors may seem a loop."""
 _YOUNGER = 32
 """The pids after that of an ended process, among which its children are sought. A scan finds later forks."""
 
-_EXHAUSTED = frozenset({errno.EMFILE, errno.ENFILE, errno.ENOMEM})
-"""Errors of the agent itself. If they counted as processes that have ended, the agent would match nothing."""
+Examined = tuple[ProcessFacts, MatchResult]
 
 
 class NamedProcess(NamedTuple):
@@ -50,50 +41,66 @@ class NamedProcess(NamedTuple):
 
 
 class Procfs:
-    """The processes of the proc mounted at `root`. Another than /proc may show another pid namespace."""
+    """The processes of the proc mounted at `root`. Another than /proc may show another pid namespace.
+
+    A method waits for `workers.DEADLINE` when a read begins to hang. To go on meanwhile, call it in a `Job`.
+    """
 
     def __init__(self, root: str = "/proc") -> None:
         self.root = root
 
     def pids(self) -> list[int]:
         """Return the pids of all processes, in order. Raise OSError if the folder cannot be listed."""
-        with os.scandir(self.root) as entries:
-            return sorted(int(entry.name) for entry in entries if _is_pid(entry.name))
+        return list_pids(self.root)
 
     def read(self, pid: int) -> ProcessFacts | None:
         """Return all facts about a process; None if no process has this pid."""
-        with self._folder(pid) as folder:
-            if folder is None or (facts := _names(pid, folder)) is None:
-                return None
-            return self._complete(facts, folder)
+
+        def read() -> ProcessFacts | None:
+            with opened(self.root, pid) as files:
+                if files is None or (facts := _names(files)) is None:
+                    return None
+                return self._complete(facts, files)
+
+        return call(read)
 
     def examine(
-        self, pid: int, matcher: Matcher, itself: Itself = NOBODY, *, announced: bool = False
-    ) -> tuple[ProcessFacts, MatchResult] | None:
+        self,
+        pid: int,
+        matcher: Matcher,
+        itself: Itself = NOBODY,
+        *,
+        announced: bool = False,
+        earlier: tuple[int, Hit] | None = None,
+    ) -> Examined | None:
         """Read a process and match it. Return None if the process has ended.
 
         Most processes miss by name, after three files; the others are read completely. After a hit, the
         executable is read again: if an exec has changed it in between, the answer is undecided. For a
-        process that ended unread, the result may be that of its fork.
+        process that ended unread, the result may be that of its fork. `earlier` is the start of a process
+        that had this pid, and its hit.
         """
-        with self._folder(pid) as folder:
-            if folder is None or (facts := _names(pid, folder)) is None:
-                return None
-            facts = self.with_links(facts, matcher)
-            answer = matcher.match(facts, itself, announced=announced)
-            if not isinstance(answer, Undecided):
-                return facts, answer
-            facts = self._complete(facts, folder, with_lineage=itself.needs_lineage)
-            answer = matcher.match(facts, itself, announced=announced)
-            if isinstance(answer, Hit) and _exe(folder) not in {None, facts.exe}:
-                return facts, Undecided()
-            if answer == Miss(Exclusion.UNREAD):
-                return self._survivor(facts, matcher, itself) or (facts, answer)
-            return facts, answer
 
-    def _survivor(
-        self, facts: ProcessFacts, matcher: Matcher, itself: Itself
-    ) -> tuple[ProcessFacts, MatchResult] | None:
+        def examine() -> Examined | None:
+            with opened(self.root, pid) as files:
+                if files is None or (facts := _names(files, announced=announced)) is None:
+                    return None
+                facts = self.with_links(facts, matcher)
+                hit = earlier[1] if earlier and earlier[0] == facts.started else None
+                answer = matcher.match(facts, itself, announced=announced, earlier=hit)
+                if not isinstance(answer, Undecided):
+                    return facts, answer
+                facts = self._complete(facts, files, with_lineage=itself.needs_lineage)
+                answer = matcher.match(facts, itself, announced=announced, earlier=hit)
+                if isinstance(answer, Hit) and files.exe() not in {None, facts.exe}:
+                    return facts, Undecided()
+                if answer == Miss(Exclusion.UNREAD):
+                    return self._survivor(facts, matcher, itself) or (facts, answer)
+                return facts, answer
+
+        return call(examine)
+
+    def _survivor(self, facts: ProcessFacts, matcher: Matcher, itself: Itself) -> Examined | None:
         """Return a hit if an ended process has left a program running. The kernel announces no forks."""
         for pid in range(facts.pid + 1, facts.pid + 1 + _YOUNGER):
             other = self._stat(pid)
@@ -110,40 +117,79 @@ class Procfs:
         return None
 
     def with_links(self, facts: ProcessFacts, matcher: Matcher) -> ProcessFacts:
-        """Add the paths in patterns that lead to the executable, as /usr/bin/java leads to a JDK."""
-        paths = matcher.possible_links(facts)
-        if not paths:
-            return facts
+        """Add the paths in patterns that lead to the executable, as /usr/bin/java leads to a JDK.
+
+        A path on a dead mount may lead to it, and in doubt the owner wins.
+        """
+        links, hangs = [], facts.hangs
+        for path in matcher.possible_links(facts):
+            follow = functools.partial(self._real_path, path)
+            try:
+                real = call(functools.partial(guarded, f"{self.root}: {path!r}", follow, limit=LIMIT_NEW))
+                links += [path] if real == undeleted(facts.exe or b"") else []
+            except Hangs:
+                links, hangs = [*links, path], True
+        return attrs.evolve(facts, links=tuple(links), hangs=hangs) if links else facts
+
+    def _real_path(self, path: bytes) -> bytes | None:
         # In a pod, / belongs to the image. Without the right to read the root of process 1, this is no pod.
         host = os.fsencode(f"{self.root}/1/root")
-        root, exe = host if os.access(host, os.X_OK) else b"", undeleted(facts.exe or b"")
-        return attrs.evolve(facts, links=tuple(path for path in paths if real_path(path, root) == exe))
+        return real_path(path, host if os.access(host, os.X_OK) else b"")
 
     def hidden_problem(self) -> str:
         """Return why other users' processes are hidden; empty if they are not. Process 1 always exists."""
-        if self.read(1) is not None:
+        if self._exists(1, lambda _: True):
             return ""
         return f"{self.root} hides the processes of other users (hidepid); run as root, or add CAP_SYS_PTRACE"
 
     def kubernetes_process(self, last: NamedProcess | None = None) -> NamedProcess | None:
-        """Return a kubelet or a process of a pod. While `last` runs, no other process is read.
+        """Return a kubelet or a process of a pod. While `last` runs, no other process is read."""
 
-        This reads no command line, because such a read can hang.
-        """
-        for pid in [last.pid, *self.pids()] if last else self.pids():
-            stat = self._stat(pid)
-            if stat and is_of_kubernetes(stat.comm, stat.state, self._file(f"{pid}/cgroup") or b""):
-                return NamedProcess(pid, stat.comm)
-        return None
+        def find() -> NamedProcess | None:
+            for pid in [last.pid, *self.pids()] if last else self.pids():
+                stat = self._stat(pid)
+                if stat and is_of_kubernetes(stat.comm, stat.state, self._cgroup(pid)):
+                    return NamedProcess(pid, stat.comm)
+            return None
+
+        return call(find)
 
     def runs(self, pid: int, started: int) -> bool:
         """Return whether the process with this pid and start has not ended. This reads no command line."""
-        stat = self._stat(pid)
-        return stat is not None and stat.started == started and not stat.is_dead
+        return self._exists(pid, lambda stat: stat.started == started and not stat.is_dead)
 
-    def cmdline(self, pid: int) -> bytes | None:
-        """Return the start of a command line, to see whether it changes; None if the process has ended."""
-        return self._file(f"{pid}/cmdline")
+    def _exists(self, pid: int, is_meant: Callable[[Stat], bool]) -> bool:
+        try:
+            stat = call(ProcessFiles(self.root, pid).stat)
+        except Hangs:
+            return True
+        return stat is not None and is_meant(stat)
+
+    def environment(self, pid: int) -> bytes | None:
+        """Return the text of a process's variables; None if it cannot be read, or if the read hangs."""
+        try:
+            return call(lambda: ProcessFiles(self.root, pid).memory("environ"))
+        except Hangs:
+            return None
+
+    def fingerprints(self) -> dict[int, object]:
+        """Return a value for each process that changes with its program. One whose read is late is missing.
+
+        One worker reads them all, because a change of threads costs more than a read. If it stalls, another
+        one goes on with the rest.
+        """
+        pids, found = iter(self.pids()), dict[int, object]()
+
+        def read() -> None:
+            for pid in pids:
+                with contextlib.suppress(Busy):
+                    found[pid] = _fingerprint(ProcessFiles(self.root, pid))
+
+        job, count = Job(read), 0
+        while not job.wait(PATIENCE):
+            job, count = job if len(found) > count or job.is_queued else Job(read), len(found)
+        job.result()
+        return found.copy()
 
     def own_pid(self) -> int:
         """Return the pid of this process in this proc file system; 0 if it has none there."""
@@ -158,29 +204,37 @@ class Procfs:
         own = self.read(pid) if pid else None
         if own is None:
             return NOBODY
-        family = {pid, *self._threads(pid), *(own.lineage or ())}
-        first = self._file("1/cgroup")
+        family = {pid, *ProcessFiles(self.root, pid).threads(), *(own.lineage or ())}
         return Itself(
             pid=pid,
-            family=frozenset(
-                (member, stat.started) for member in family if (stat := self._stat(member)) is not None
-            ),
-            cgroup=exclusive_cgroup(own.cgroup or b"", first or b""),
+            family=call(lambda: frozenset((it, stat.started) for it in family if (stat := self._stat(it)))),
+            cgroup=exclusive_cgroup(own.cgroup or b"", self._cgroup(1)),
             exe=exclusive_exe(own.exe),
         )
 
-    def _complete(self, facts: ProcessFacts, folder: int, *, with_lineage: bool = True) -> ProcessFacts:
-        lineage = self._lineage(facts.ppid) if with_lineage else None
-        cpuset, cgroup = _content("cpuset", folder, _CHUNK), _cgroup(folder)
+    def _complete(
+        self, facts: ProcessFacts, files: ProcessFiles, *, with_lineage: bool = True
+    ) -> ProcessFacts:
+        """Add the cgroup and the ancestors. Those of a pod's process are read only `with_lineage`."""
+        cpuset, cgroup = files.content("cpuset"), files.content("cgroup")
         # The exit may have begun since the first reading.
-        stat = parse_stat(_content("stat", folder, _STAT_BYTES) or b"")
+        stat = files.stat_or_none()
         exiting = stat is None or stat.exiting
+        if cgroup is None and stat is not None:  # a kernel without cgroups
+            cgroup = b""
         if exiting and cgroup and has_v1_hierarchy(cgroup):
             # cgroup v1 shows an exiting process in `/`. `cpuset` and a parent still name its pod.
-            others = (cpuset, self._file(f"{facts.ppid}/cgroup"))
+            others = (cpuset, self._cgroup(facts.ppid))
             cgroup = next((text for text in others if text and is_pod_cgroup(text)), cgroup)
-        # If the arguments were read, the process ran then. It must count although it ends now.
-        return attrs.evolve(facts, cgroup=cgroup, lineage=lineage, exiting=exiting and not facts.argv)
+        lineage = self._lineage(facts.ppid) if with_lineage or not is_pod_cgroup(cgroup or b"") else None
+        return attrs.evolve(
+            facts,
+            cgroup=cgroup,
+            lineage=lineage,
+            ancestor_cgroups=tuple(map(self._cgroup, lineage or ())),
+            # If the arguments were read, the process ran then. It must count although it ends now.
+            exiting=exiting and not facts.argv,
+        )
 
     def _lineage(self, parent: int) -> tuple[int, ...]:
         pids: list[int] = []
@@ -190,97 +244,50 @@ class Procfs:
             parent = stat.ppid if stat is not None else 0
         return tuple(pids)
 
-    def _threads(self, pid: int) -> list[int]:
-        try:
-            return [int(name) for name in os.listdir(f"{self.root}/{pid}/task") if _is_pid(name)]  # noqa: PTH208
-        except OSError:
-            return []
-
     def _stat(self, pid: int) -> Stat | None:
-        return parse_stat(self._file(f"{pid}/stat") or b"")
+        return ProcessFiles(self.root, pid).stat_or_none()
 
-    def _file(self, name: str) -> bytes | None:
-        return _content(f"{self.root}/{name}", None, _CHUNK)
-
-    @contextlib.contextmanager
-    def _folder(self, pid: int) -> Iterator[int | None]:
-        try:
-            descriptor = os.open(f"{self.root}/{pid}", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
-        except OSError as error:
-            _refuse_exhaustion(error)
-            yield None
-            return
-        try:
-            yield descriptor
-        finally:
-            os.close(descriptor)
+    def _cgroup(self, pid: int) -> bytes:
+        return ProcessFiles(self.root, pid).content("cgroup") or b""
 
 
-def _names(pid: int, folder: int) -> ProcessFacts | None:
+def _names(files: ProcessFiles, *, announced: bool = False) -> ProcessFacts | None:
     """Return the facts that name a program, without cgroup and ancestors, which are seldom needed."""
-    stat = parse_stat(_content("stat", folder, _STAT_BYTES) or b"")
+    stat = files.stat_or_none()
     if stat is None:
         return None
-    nameless = stat.is_kernel_thread
+    exe, cmdline, hangs = None, None, False
+    if not stat.is_kernel_thread:
+        exe = files.exe()
+        try:
+            cmdline = files.memory("cmdline", announced=announced)
+        except Hangs:
+            hangs = True
     return ProcessFacts(
-        pid=pid,
+        pid=files.pid,
         ppid=stat.ppid,
         group=stat.group,
         comm=stat.comm,
-        exe=None if nameless else _exe(folder),
-        argv=() if nameless else _arguments(_content("cmdline", folder, MAX_CMDLINE) or b""),
+        exe=exe,
+        argv=_arguments(cmdline or b""),
         cgroup=None,
         state=stat.state,
         is_kernel_thread=stat.is_kernel_thread,
         started=stat.started,
         lineage=None,
         exiting=stat.exiting,
+        hangs=hangs,
     )
+
+
+def _fingerprint(files: ProcessFiles) -> object:
+    try:
+        return files.memory("cmdline")
+    except Hangs:
+        stat = files.stat_or_none()
+        return stat and (stat.started, stat.comm, files.exe())
 
 
 def _arguments(cmdline: bytes) -> tuple[bytes, ...]:
     """Return the arguments. A program that has overwritten them with a title leaves NULs at the end."""
     return tuple(cmdline.rstrip(b"\0").split(b"\0")) if cmdline else ()
-
-
-def _exe(folder: int) -> bytes | None:
-    """Return the executable's path; None for a kernel thread or a zombie, or for lack of CAP_SYS_PTRACE."""
-    try:
-        return os.readlink(b"exe", dir_fd=folder)
-    except OSError as error:
-        _refuse_exhaustion(error)
-        return None
-
-
-def _cgroup(folder: int) -> bytes | None:
-    """Return the cgroup; empty on a kernel without cgroups, None if the process has ended."""
-    text = _content("cgroup", folder, MAX_CMDLINE)
-    return b"" if text is None and _content("stat", folder, 1) else text
-
-
-def _content(name: str, folder: int | None, limit: int) -> bytes | None:
-    try:
-        return _read(os.open(name, os.O_RDONLY | os.O_CLOEXEC, dir_fd=folder), limit)
-    except OSError as error:
-        _refuse_exhaustion(error)
-        return None
-
-
-def _read(descriptor: int, limit: int) -> bytes:
-    """Return at most `limit` bytes. proc returns large files in pieces, and a short one may not be last."""
-    try:
-        data = b""
-        while len(data) < limit and (piece := os.read(descriptor, min(_CHUNK, limit - len(data)))):
-            data += piece
-        return data
-    finally:
-        os.close(descriptor)
-
-
-def _refuse_exhaustion(error: OSError) -> None:
-    if error.errno in _EXHAUSTED:
-        raise error
-
-
-def _is_pid(name: str) -> bool:
-    return name.isascii() and name.isdigit()

@@ -206,3 +206,17 @@ def test_escape_codes_do_not_reach_the_terminal(tmp_path: Path) -> None:
     for printed in (logged.stderr, agent("match", "--config", file).stderr):
         assert r"\u001b]0;x\u0007" in printed
         assert "\x1b" not in printed
+
+
+def test_entries_are_tried_without_a_file(tmp_path: Path) -> None:
+    fake_process(tmp_path, 5, comm=b"java", argv=[b"java", b"Pricer"], exe="/bin/java")
+    fake_process(tmp_path, 6, comm=b"java", argv=[b"java", b"GradleDaemon"], exe="/bin/java")
+    entries = ("--program", "nocase:JAVA", "--program", "except:GradleDaemon")
+    shown = json.loads(agent("match", *entries, "--proc-root", tmp_path, "-o", "json").stdout)
+    assert [[it["pid"] for it in shown[key]] for key in ("fires", "nearMisses")] == [[5], [6]]
+
+
+@pytest.mark.parametrize(("more", "why"), [("--program= ", "blank pattern"), ("--config=x", "give only one")])
+def test_wrong_use_of_program_is_refused(more: str, why: str) -> None:
+    done = agent("match", "--program=java", more)
+    assert (done.returncode, why in done.stderr) == (2, True)

@@ -97,7 +97,7 @@ def test_host_without_a_node_is_lent_while_kubernetes_runs(tmp_path: Path) -> No
 def test_hung_agent_says_so_delivers_its_match_and_ends(tmp_path: Path) -> None:
     # A pipe without a writer blocks its reader.
     proc = tmp_path / "proc"
-    for pid, name in ((1, b"init"), (7, b"stuck"), (8, b"steam")):
+    for pid, name in ((1, b"init"), (8, b"steam")):
         fake_process(proc, pid, comm=name)
 
     async def story(scene: Scene) -> None:
@@ -105,8 +105,8 @@ def test_hung_agent_says_so_delivers_its_match_and_ends(tmp_path: Path) -> None:
         outage = scene.api.faults.add(Answer(503), times=None)
         with scene.agent('match_commands = ["steam"]', "--poll", f"--proc-root={proc}") as watching:
             await asyncio.to_thread(watching.expect, "steam runs")
-            (proc / "7/cmdline").unlink()
-            os.mkfifo(proc / "7/cmdline")
+            os.mkfifo(tmp_path / "pipe")
+            (tmp_path / "pipe").replace(scene.kubeconfig.with_name("reclaim.toml"))
             await asyncio.to_thread(
                 wait_until,
                 lambda: "The agent hangs" in ask("status", watching.socket)[1],

@@ -14,6 +14,7 @@ import attrs
 from fivespot.core.agent.config.file import AgentConfig, Scope
 from fivespot.core.agent.config.patterns import Pattern
 from fivespot.core.agent.matching.command_line import WORD_BYTE, TextSearch, command_line
+from fivespot.core.agent.matching.ownership import is_borrowers, is_system_job
 from fivespot.core.agent.matching.process import Exclusion, Itself, ProcessFacts, excluded_by_nature, is_agent
 from fivespot.core.agent.matching.programs import (
     INTERPRETERS,
@@ -99,7 +100,14 @@ class Matcher:
         names = {facts.comm, *map(basename, facts.argv[:1])}
         return [path for name in names for path in self._paths.get(name, ())]
 
-    def match(self, facts: ProcessFacts, itself: Itself = NOBODY, *, announced: bool = False) -> MatchResult:
+    def match(
+        self,
+        facts: ProcessFacts,
+        itself: Itself = NOBODY,
+        *,
+        announced: bool = False,
+        earlier: Hit | None = None,
+    ) -> MatchResult:
         """Return whether a process matches.
 
         A miss needs neither `cgroup` nor `lineage`. A hit without `cgroup` is undecided, and so is one
@@ -109,25 +117,38 @@ class Matcher:
             facts: the process.
             itself: the agent, which never counts.
             announced: whether the kernel has just reported that this process became another program.
+            earlier: a hit of the same process. A launcher still counts when it has become another program.
         """
         excluded = excluded_by_nature(facts, announced=announced)
         if excluded is not None:
             return Miss(excluded)
         in_exec = facts.in_exec and not announced
         wanted, exceptions = self._for_windows if facts.is_of_windows else (self._wanted, self._exceptions)
-        hit = _first_hit(wanted, facts, comm_is_old=in_exec)
+        hit = _first_hit(wanted, facts, comm_is_old=in_exec) or earlier
         if hit is None:
             return UNDECIDED if in_exec else MISS
         if facts.cgroup is None or (facts.lineage is None and itself.needs_lineage):
             return UNDECIDED
         if is_agent(facts, itself):
             return Miss(Exclusion.AGENT)
-        if self.config.scope is Scope.HOST and facts.in_pod:
+        if self.config.scope is Scope.HOST and is_borrowers(facts):
             return Miss(Exclusion.POD)
+        exe, operands = names_of(facts)
+        if is_system_job(facts, (exe, *operands), hit.pattern):
+            return Miss(Exclusion.SYSTEM_JOB)
         if exceptions and (spared := _spared(exceptions, facts)):
             return spared
         executable = undeleted(facts.exe or facts.comm).decode(errors="backslashreplace")
         return attrs.evolve(hit, executable=one_line(executable))
+
+    def by_name(self, facts: ProcessFacts) -> Hit | None:
+        """Return the hit of a process's names and arguments, whether or not the process counts."""
+        wanted = self._for_windows[0] if facts.is_of_windows else self._wanted
+        return _first_hit(wanted, facts, comm_is_old=False)
+
+    def entries_of(self, hit: Hit) -> frozenset[Pattern]:
+        """Return the patterns that may have caused a hit. They differ only in their prefixes."""
+        return frozenset(it for it in self.config.patterns if it.text == hit.pattern and not it.exception)
 
     def words_in(self, arguments: Sequence[bytes]) -> Iterator[str]:
         """Return the command patterns that occur in arguments as whole words. That alone is not a hit."""
@@ -172,7 +193,9 @@ class _Group:
         if pattern := self._named(comm):
             return Hit(pattern, Field.COMM)
         for long in self._longer:
-            if long[:COMM_BYTES] == comm and facts.argv and self._fold(basename(facts.argv[0])) == long:
+            if long[:COMM_BYTES] == comm and (
+                self._fold(basename(facts.argv[0])) == long if facts.argv else facts.hangs
+            ):
                 return Hit(self._commands[long], Field.COMM)
         for operand in operands:
             if pattern := self._named(self._fold(basename(operand))):

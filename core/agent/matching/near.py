@@ -30,6 +30,10 @@ class Nearness(enum.StrEnum):
     """It starts the program, or mentions it in shell code. The program itself matches when it runs."""
     POD = "inside a pod"
     """It would match, but processes of pods do not count."""
+    POD_DESCENDANT = "started by a pod"
+    """It would match, but an ancestor is in a pod, as for a container of a borrower's Docker."""
+    SYSTEM_JOB = "job of the system"
+    """It would match, but it is a package's script, a cron job of the system, or a part of an upgrade."""
     EXCEPTION = "exception"
     """It would match, but an `except:` entry matches it, too."""
     INEXACT = "not exact"
@@ -64,7 +68,10 @@ class NearMisses:
         """Return the near miss of a process; None if it matches, or resembles no pattern."""
         answer = self._strict.match(facts, itself)
         if answer == Miss(Exclusion.POD):
-            return self._hit_of(self._everywhere, facts, itself, Nearness.POD)
+            why = Nearness.POD if facts.in_pod else Nearness.POD_DESCENDANT
+            return self._hit_of(self._everywhere, facts, itself, why)
+        if answer == Miss(Exclusion.SYSTEM_JOB) and (hit := self._strict.by_name(facts)):
+            return NearMiss(hit.pattern, Nearness.SYSTEM_JOB)
         if answer == Miss(Exclusion.EXCEPTION):
             return self._hit_of(self._everywhere, facts, itself, Nearness.EXCEPTION)
         if answer != MISS or is_agent(facts, itself):

@@ -7,7 +7,7 @@ from fivespot.core.agent.matching.process import DEAD, ProcessFacts
 _PF_EXITING = 0x00000004
 _PF_KTHREAD = 0x00200000
 # Positions after `pid (comm)`.
-_STATE, _PPID, _GROUP, _SESSION, _FLAGS, _STARTED, _EXIT_SIGNAL = 0, 1, 2, 3, 6, 19, 35
+_STATE, _PPID, _GROUP, _SESSION, _FLAGS, _THREADS, _STARTED, _EXIT_SIGNAL = 0, 1, 2, 3, 6, 17, 19, 35
 
 
 @attrs.frozen(kw_only=True)
@@ -21,6 +21,7 @@ class Stat:
     session: int
     is_kernel_thread: bool
     is_thread: bool
+    threads: int
     started: int
     exiting: bool
 
@@ -45,6 +46,7 @@ def parse_stat(text: bytes) -> Stat | None:
             session=int(rest[_SESSION]),
             is_kernel_thread=bool(int(rest[_FLAGS]) & _PF_KTHREAD),
             is_thread=rest[_EXIT_SIGNAL : _EXIT_SIGNAL + 1] == [b"-1"],
+            threads=int(rest[_THREADS]),
             started=int(rest[_STARTED]),
             exiting=bool(int(rest[_FLAGS]) & _PF_EXITING),
         )

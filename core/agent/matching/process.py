@@ -37,10 +37,12 @@ class ProcessFacts:
         started: its start in clock ticks since the boot. Together with the pid it identifies the process,
             since pids are reused.
         lineage: the pids of its parent, grandparent and so on; None if they were not read.
+        ancestor_cgroups: the text of /proc/PID/cgroup for each of these.
         links: the paths in patterns that are symbolic links to its executable.
         exiting: whether it has begun to end. It then loses its executable and its arguments.
         group: its process group.
         has_orphan: whether it has ended, and a child with another name still runs.
+        hangs: whether `argv` or `links` is unknown, because a read hangs or too many others do.
     """
 
     pid: int
@@ -53,10 +55,12 @@ class ProcessFacts:
     is_kernel_thread: bool = False
     started: int = 0
     lineage: tuple[int, ...] | None = ()
+    ancestor_cgroups: tuple[bytes, ...] = ()
     links: tuple[bytes, ...] = ()
     exiting: bool = False
     group: int = 0
     has_orphan: bool = False
+    hangs: bool = False
 
     @property
     def is_dead(self) -> bool:
@@ -66,7 +70,7 @@ class ProcessFacts:
     @property
     def in_exec(self) -> bool:
         """Whether it seems to be in the middle of an exec: it has no arguments yet."""
-        return not self.argv and self.state in _MAY_BE_IN_EXEC and not self.is_kernel_thread
+        return not (self.argv or self.hangs or self.is_kernel_thread) and self.state in _MAY_BE_IN_EXEC
 
     @property
     def is_of_windows(self) -> bool:
@@ -149,6 +153,7 @@ class Exclusion(enum.StrEnum):
     STARTING_CONTAINER = "container being started"
     AGENT = "the agent itself"
     POD = "inside a pod"
+    SYSTEM_JOB = "job of the system"
     EXCEPTION = "exception"
     UNREAD = "ended before its arguments were read"
 

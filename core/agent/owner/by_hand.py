@@ -3,6 +3,7 @@
 from datetime import tzinfo
 from typing import Final, NamedTuple
 
+from fivespot.core.agent.matching.ownership import is_borrowers
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.agent.owner.status import (
     HOW_TO_KEEP,
@@ -33,7 +34,7 @@ def refusal(caller: ProcessFacts | None, *, is_allowed: bool | None, group: str)
     `is_allowed`: its user is root, a member of the group, or the user of the active local session. It is
     None if logind has not answered.
     """
-    if caller is None or caller.cgroup is None or caller.is_dead or caller.in_pod:
+    if caller is None or caller.cgroup is None or caller.is_dead or is_borrowers(caller):
         return "Only a program of the host may request this machine back, not one in a pod."
     if is_allowed is None:
         return "logind does not say who is logged in at the screen. Try again, or use sudo."

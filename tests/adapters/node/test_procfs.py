@@ -12,7 +12,8 @@ from typing import Any
 import psutil
 import pytest
 
-from fivespot.adapters.node.procfs import MAX_CMDLINE, Procfs
+from fivespot.adapters.node.proc_files import MAX_CMDLINE
+from fivespot.adapters.node.procfs import Procfs
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.patterns import read_entry
 from fivespot.core.agent.matching.match import MISS, NOBODY, UNDECIDED, Field, Hit, Matcher, MatchResult, Miss

@@ -1,0 +1,152 @@
+"""Reads the single files of a process in /proc. See proc(5).
+
+A process that ends while it is read is no error, and neither is a file that may not be read. A lack of
+descriptors or memory is an error. These reads can hang, so they need a job of `workers`:
+
+* `cmdline` and `environ` take the memory lock of the process, and may load a page from a dead mount.
+* `stat` and `exe` can wait for the end of an exec, which closes files.
+"""
+
+import contextlib
+import errno
+import os
+from collections.abc import Iterator
+from typing import Final
+
+import attrs
+
+from fivespot.adapters.node.workers import Hangs, guarded, waiting
+from fivespot.core.agent.matching.proc_stat import Stat, parse_stat
+
+MAX_CMDLINE: Final = 256 * 1024
+"""Most bytes read of a command line. An argument, like a class path, has up to 128 KiB (MAX_ARG_STRLEN)."""
+
+# The more reads wait, the fewer processes are worth another worker. Each number ends the reads of one kind.
+LIMIT_BLOCKED: Final = 16
+"""Processes with a thread in uninterruptible sleep, which may hold the lock."""
+LIMIT_OLD: Final = 32
+"""Processes that ran already when this number was reached."""
+LIMIT_NEW: Final = 44
+"""Processes that have started since."""
+LIMIT_ANNOUNCED: Final = 52
+"""Processes whose exec the kernel has just announced. Their memory is new, so they hardly ever hang."""
+
+_CHUNK: Final = 16 * 1024
+_EXHAUSTED: Final = frozenset({errno.EMFILE, errno.ENFILE, errno.ENOMEM})
+"""Errors of the agent itself. If they counted as processes that have ended, the agent would match nothing."""
+_OLD: Final[dict[str, frozenset[int]]] = {}
+"""The pids of each proc file system when LIMIT_OLD was reached."""
+
+
+@attrs.frozen
+class ProcessFiles:
+    """The files of one process. With the descriptor of its `folder`, a reused pid cannot mix two."""
+
+    root: str
+    pid: int
+    folder: int | None = None
+
+    def content(self, name: str) -> bytes | None:
+        """Return a file that needs no lock of the process; None if it cannot be read."""
+        try:
+            return _read(os.open(self._path(name), os.O_RDONLY | os.O_CLOEXEC, dir_fd=self.folder))
+        except OSError as error:
+            _refuse_exhaustion(error)
+            return None
+
+    def stat(self) -> Stat | None:
+        """Return the fields of `stat`; None if the process has ended. Raise Hangs."""
+        return parse_stat(guarded(self._name("stat"), lambda: self.content("stat")) or b"")
+
+    def stat_or_none(self) -> Stat | None:
+        """Return the fields of `stat`; also None if the read hangs. The end of that exec is announced."""
+        try:
+            return self.stat()
+        except Hangs:
+            return None
+
+    def exe(self) -> bytes | None:
+        """Return the executable's path; None for a kernel thread, a zombie, a hang, or lack of rights."""
+        try:
+            path = os.fsencode(self._path("exe"))
+            return guarded(self._name("exe"), lambda: os.readlink(path, dir_fd=self.folder), self._program)
+        except OSError as error:
+            _refuse_exhaustion(error)
+            return None
+        except Hangs:
+            return None
+
+    def memory(self, name: str, *, announced: bool = False) -> bytes | None:
+        """Return `cmdline` or `environ`; None if it cannot be read. Raise Hangs."""
+        limit = LIMIT_ANNOUNCED if announced else self._limit()
+        return guarded(self._name(name), lambda: self.content(name), self._program, limit)
+
+    def threads(self) -> list[int]:
+        """Return the numbers of its threads."""
+        try:
+            return list_pids(self._name("task"))
+        except OSError as error:
+            _refuse_exhaustion(error)
+            return []
+
+    def _limit(self) -> int:
+        count = waiting()
+        if count < LIMIT_OLD:
+            _OLD.pop(self.root, None)
+        elif self.pid in (_OLD.get(self.root) or _OLD.setdefault(self.root, frozenset(list_pids(self.root)))):
+            return LIMIT_OLD
+        return LIMIT_BLOCKED if count >= LIMIT_BLOCKED and self._is_blocked() else LIMIT_NEW
+
+    def _is_blocked(self) -> bool:
+        stat = self.stat()
+        if stat is None or stat.state == "D" or stat.threads <= 1:
+            return stat is not None and stat.state == "D"
+        others = (ProcessFiles(self._name("task"), thread).stat() for thread in self.threads())
+        return any(other is not None and other.state == "D" for other in others)
+
+    def _program(self) -> tuple[int, bytes] | bool:
+        """Return what changes when the pid passes to another process, or to another program."""
+        stat = self.stat()
+        return stat is not None and (stat.started, stat.comm)
+
+    def _name(self, name: str) -> str:
+        return f"{self.root}/{self.pid}/{name}"
+
+    def _path(self, name: str) -> str:
+        return self._name(name) if self.folder is None else name
+
+
+@contextlib.contextmanager
+def opened(root: str, pid: int) -> Iterator[ProcessFiles | None]:
+    """Yield the files of a process, through a descriptor of its folder; None if no process has this pid."""
+    try:
+        folder = os.open(f"{root}/{pid}", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
+    except OSError as error:
+        _refuse_exhaustion(error)
+        yield None
+        return
+    try:
+        yield ProcessFiles(root, pid, folder)
+    finally:
+        os.close(folder)
+
+
+def list_pids(folder: str) -> list[int]:
+    """Return the numbers in a folder, in order. Raise OSError if it cannot be listed."""
+    return sorted([int(name) for name in os.listdir(folder) if name.isascii() and name.isdigit()])  # noqa: PTH208
+
+
+def _read(descriptor: int) -> bytes:
+    """Return at most MAX_CMDLINE bytes. proc returns large files in pieces; a short one may not be last."""
+    try:
+        data = b""
+        while (room := MAX_CMDLINE - len(data)) and (piece := os.read(descriptor, min(_CHUNK, room))):
+            data += piece
+        return data
+    finally:
+        os.close(descriptor)
+
+
+def _refuse_exhaustion(error: OSError) -> None:
+    if error.errno in _EXHAUSTED:
+        raise error

@@ -1,0 +1,200 @@
+"""Runs reads that can hang in worker threads, so that their caller can go on.
+
+No signal but SIGKILL ends a read that waits for a process's memory lock or for a dead mount. So the worker
+stays behind, and its job starts again in another one, where that read raises `Hangs`.
+
+The workers and their reads belong to the whole program, because the bound on them does.
+"""
+
+import threading
+import time
+from collections import deque
+from collections.abc import Callable
+from typing import Any, Final, Generic, TypeVar
+
+import attrs
+
+T = TypeVar("T")
+
+PATIENCE: Final = 0.002
+"""Seconds for which a caller with other work waits for a job. It takes a later result, too."""
+DEADLINE: Final = 0.5
+"""Seconds after which a read hangs."""
+MAX_WORKERS: Final = 64
+"""Each one holds at most two descriptors. While all are busy, jobs wait."""
+_MAX_IDLE: Final = 2
+
+
+@attrs.define
+class _Read:
+    begun: float
+    ended: bool = False
+    subject: object = None
+
+    @property
+    def hangs(self) -> bool:
+        return not self.ended and time.monotonic() - self.begun > DEADLINE
+
+
+class Hangs(Exception):  # noqa: N818 - it states a fact about the read
+    """The same read hangs in another worker, or too many reads wait."""
+
+
+class Busy(Exception):  # noqa: N818 - it states a fact about the read
+    """Another worker is in the same read. A job that lets this pass starts again after that read."""
+
+
+class _Attempt(Generic[T]):
+    """One run of a job's function."""
+
+    value: T
+
+    def __init__(self, function: Callable[[], T]) -> None:
+        self.function = function
+        self.error: Exception | None = None
+        self.read: _Read | None = None
+        """The read that it waits for."""
+        self.is_queued = True
+        self.running = threading.Lock()
+        self.running.acquire()
+        _POOL.start(self)
+
+    def run(self) -> None:
+        _CURRENT.attempt, self.is_queued = self, False
+        try:
+            self.value = self.function()
+        except Exception as error:  # noqa: BLE001 - `Job.result` raises it
+            self.error = error
+
+
+class Job(Generic[T]):
+    """A function that runs in a worker. It may run several times, so it should only read."""
+
+    def __init__(self, function: Callable[[], T]) -> None:
+        self.begun = time.monotonic()
+        self._attempt = _Attempt(function)
+
+    @property
+    def is_queued(self) -> bool:
+        """Whether no worker has begun it yet."""
+        return self._attempt.is_queued
+
+    def wait(self, seconds: float) -> bool:
+        """Return whether it has a result, after at most this time. Start it again if its read hangs."""
+        attempt = self._attempt
+        if finished := attempt.running.acquire(timeout=seconds):
+            attempt.running.release()
+            if not isinstance(attempt.error, Busy):
+                return True
+            time.sleep(seconds)
+        if (read := attempt.read) is not None and (read.hangs or (finished and read.ended)):
+            self._attempt = _Attempt(attempt.function)
+        return False
+
+    def result(self) -> T:
+        """Wait for the value of the function, or raise its error."""
+        while not self.wait(PATIENCE):
+            pass
+        if self._attempt.error is not None:
+            raise self._attempt.error
+        return self._attempt.value
+
+
+def call(function: Callable[[], T]) -> T:
+    """Return the value of a function with guarded reads. Each new hang costs DEADLINE."""
+    return function() if _CURRENT.attempt is not None else Job(function).result()
+
+
+def waiting() -> int:
+    """Return the number of guarded reads that have not returned."""
+    return len(_READS)
+
+
+def guarded(
+    name: str, read: Callable[[], T], subject: Callable[[], object] = bool, limit: int = MAX_WORKERS
+) -> T:
+    """Return the value of a read that can hang. Call this in a job.
+
+    Args:
+        name: of the read, such as its path.
+        read: does it.
+        subject: returns what the name means now: a pid may pass to another process while a read hangs.
+        limit: do not begin while this many reads wait.
+
+    Raises:
+        Hangs, Busy: the read was not begun.
+    """
+    attempt, own = _CURRENT.attempt, _Read(time.monotonic())
+    assert attempt is not None  # noqa: S101 - in another thread, a hang would stop the caller
+    while (other := _READS.setdefault(name, own)) is not own:
+        if not other.hangs:
+            attempt.read = other
+            raise Busy
+        present = subject()
+        other.subject = present if other.subject is None else other.subject
+        if other.subject == present:
+            raise Hangs
+        name += "'"
+    attempt.read = own
+    try:
+        if len(_READS) > limit:
+            raise Hangs
+        return read()
+    finally:
+        own.ended = True
+        del _READS[name]
+
+
+class _Pool:
+    """Daemon threads: those of `concurrent.futures` would be joined at the exit.
+
+    It uses plain locks, because the static agent lacks the compiled part of `queue`.
+    """
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._queue: deque[_Attempt[Any]] = deque()
+        self._idle: list[threading.Lock] = []
+        """The lock on which each idle worker waits."""
+        self._workers = 0
+
+    def start(self, attempt: _Attempt[Any]) -> None:
+        with self._lock:
+            self._queue.append(attempt)
+            if self._idle:
+                self._idle.pop().release()
+            elif self._workers < MAX_WORKERS:
+                try:
+                    threading.Thread(target=self._work, name="reader", daemon=True).start()
+                    self._workers += 1
+                except RuntimeError:  # at the limit of tasks, the attempt waits for a worker that exists
+                    if not self._workers:
+                        raise
+
+    def _work(self) -> None:
+        wake, attempt = threading.Lock(), None
+        wake.acquire()
+        while True:
+            with self._lock:
+                # Under the lock: the caller's next job has to find this worker idle.
+                if attempt is not None:
+                    attempt.running.release()
+                attempt = self._queue.popleft() if self._queue else None
+                if attempt is None and len(self._idle) >= _MAX_IDLE:
+                    self._workers -= 1
+                    return
+                if attempt is None:
+                    self._idle.append(wake)
+            if attempt is None:
+                wake.acquire()
+            else:
+                attempt.run()
+
+
+class _Current(threading.local):
+    attempt: _Attempt[Any] | None = None
+
+
+_POOL: Final = _Pool()
+_CURRENT: Final = _Current()
+_READS: Final[dict[str, _Read]] = {}

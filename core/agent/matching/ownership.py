@@ -1,0 +1,40 @@
+"""Decide whose process it is: the owner's, a borrower's or the system's. In doubt, it is the owner's."""
+
+import re
+from collections.abc import Iterable
+from typing import Final
+
+from fivespot.core.agent.matching.process import ProcessFacts, is_pod_cgroup
+
+_SYSTEM_SCRIPT: Final = re.compile(
+    rb"/var/lib/dpkg/(?:info|tmp\.ci)/"
+    rb"|/(?:var/cache/debconf/tmp\.ci|tmp)/(?=[a-z0-9][a-z0-9+.-]+\.config\.\w{6}$)"
+    rb"|/var/tmp/rpm-tmp\."
+    rb"|/etc/cron\.(?:hourly|daily|weekly|monthly|yearly)/"
+)
+"""The places of the scripts of dpkg, debconf and rpm, and of the cron jobs that packages install."""
+_UPGRADE: Final = re.compile(
+    rb"/system\.slice/(?:apt-daily(?:-upgrade)?|dnf5?-automatic(?:-\w+)?|packagekit)\.service$", re.MULTILINE
+)
+"""The units that upgrade packages. The rest of system.slice has the owner's Docker, Slurm and crontab."""
+
+
+def is_borrowers(facts: ProcessFacts) -> bool:
+    """Whether a process or one of its ancestors is in a pod.
+
+    Docker in a privileged pod creates its groups beside `kubepods`, with the same paths as the owner's own.
+    """
+    return facts.in_pod or any(map(is_pod_cgroup, facts.ancestor_cgroups))
+
+
+def is_system_job(facts: ProcessFacts, programs: Iterable[bytes], entry: str) -> bool:
+    """Whether a process is a package's script, a cron job of the system, or a part of an upgrade.
+
+    Args:
+        facts: the process.
+        programs: the paths of its executable, and of the scripts that this interprets.
+        entry: the text that matches it. If that has the folder of the script, its author means this script.
+    """
+    if _UPGRADE.search(facts.cgroup or b""):
+        return True
+    return any((place := _SYSTEM_SCRIPT.match(path)) and place[0] not in entry.encode() for path in programs)

@@ -1,0 +1,39 @@
+"""Choose the processes that a regular scan reads, so that its cost does not grow with the host."""
+
+from collections.abc import Sequence
+from typing import Final
+
+import attrs
+
+IN_TURN: Final = 50
+"""The older processes that one scan reads. All of 2,000 would take more than 1 % of a core."""
+
+
+@attrs.frozen
+class Scan:
+    """One scan. The default is the state before the first.
+
+    Attributes:
+        due: the pids to read.
+        listed: all pids at its beginning.
+        new: those that the previous scan did not list.
+        last: the highest pid whose turn it was.
+    """
+
+    due: frozenset[int] = frozenset()
+    listed: frozenset[int] = frozenset()
+    new: frozenset[int] = frozenset()
+    last: int = 0
+
+
+def next_scan(previous: Scan, pids: Sequence[int]) -> Scan:
+    """Return the scan after `previous`, for the sorted pids of all processes.
+
+    A new process is read by two scans: the kernel announces no fork and no new title, and a program sets its
+    title soon after its start. Older processes take turns.
+    """
+    listed = frozenset(pids)
+    new = listed - previous.listed
+    turn = ([pid for pid in pids if pid > previous.last][:IN_TURN] + list(pids[:IN_TURN]))[:IN_TURN]
+    due = new | (previous.new & listed) | frozenset(turn)
+    return Scan(due, listed, new if previous.listed else frozenset(), turn[-1] if turn else 0)

@@ -1,0 +1,232 @@
+"""Processes that hang, and launchers. The processes are folders, and a pipe stands for a read that hangs."""
+
+import io
+import json
+import os
+import shutil
+import signal
+import subprocess
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+import psutil
+import pytest
+
+from fivespot.adapters.node.desktop import desktop_programs
+from fivespot.adapters.node.procfs import Procfs
+from fivespot.adapters.node.workers import DEADLINE, MAX_WORKERS, waiting
+from fivespot.agent.programs import Programs
+from fivespot.agent.status import Status
+from fivespot.core.agent.config.commands import config_from, origins
+from fivespot.core.agent.owner.obstacles import GNOME
+from tests.adapters.node.hanging import hang, release
+from tests.adapters.node.started import fake_process
+from tests.agent.running import AGENT, agent
+from tests.core.agent.corpus import DOCKER, SYSTEMD_POD
+from tests.support.controlplane.waiting import wait_until
+
+
+@pytest.fixture
+def proc(tmp_path: Path) -> Iterator[Path]:
+    root = tmp_path / "proc"
+    start(root, 1, "init")
+    yield root
+
+    def released() -> bool:
+        for pipe in filter(Path.is_fifo, tmp_path.rglob("*")):
+            release(pipe)
+        return not waiting()
+
+    wait_until(released, seconds=60, what="the end of all reads", every=0.01)
+
+
+def start(root: Path, pid: int, line: str, *, hangs: str = "", **more: object) -> None:
+    """Let a process appear in one step, or let it execute another program."""
+    argv, new = line.encode().split(), root.parent / "new"
+    fake_process(new, pid, comm=argv[0], argv=argv, exe=f"/bin/{line.split(maxsplit=1)[0]}", **more)
+    if hangs:
+        hang(new / str(pid) / hangs)
+    root.mkdir(exist_ok=True)
+    if (folder := root / str(pid)).exists():
+        folder.rename(root.parent / f"ended-{time.monotonic_ns()}")
+    (new / str(pid)).rename(folder)
+
+
+class Host:
+    """`Programs`, and what it reports and logs."""
+
+    def __init__(self, root: Path, *entries: str) -> None:
+        self.reasons: list[str] = []
+        self.log = io.StringIO()
+        status = Status(as_json=True, stream=self.log)
+        self.programs = Programs(Procfs(str(root)), config_from(origins(entries)), status, self._report)
+
+    def _report(self, reason: str, _: str) -> bool:
+        self.reasons.append(reason.removeprefix("process-match: "))
+        return True
+
+    def scan(self) -> list[str]:
+        """Return what a scan reports."""
+        self.reasons = []
+        self.programs.begin_scan(whole=True)
+        return self.finish()
+
+    def finish(self) -> list[str]:
+        while not self.programs.is_done:
+            self.programs.proceed()
+        return self.reasons
+
+
+def test_hang_is_read_and_logged_once(proc: Path) -> None:
+    start(proc, 5, "java")
+    start(proc, 7, "steam", hangs="cmdline")
+    start(proc, 8, "rsync", hangs="cmdline")
+    host = Host(proc, "java", "steam")
+    assert host.scan() == ["java", "steam"]
+    assert host.scan() == []
+    assert (waiting(), host.log.getvalue().count("a read hangs")) == (2, 2)
+
+
+def test_late_read_is_used(proc: Path) -> None:
+    start(proc, 7, "java", hangs="cmdline")
+    host = Host(proc, "pricer")
+    host.programs.examine(7, announced=True)
+    assert not host.programs.is_done
+    (proc / "7/cmdline").write_bytes(b"java\0-jar\0pricer.jar\0")
+    assert host.finish() == ["pricer"]
+
+
+def test_next_program_of_a_hanging_pid_is_read(proc: Path) -> None:
+    start(proc, 7, "rsync", hangs="cmdline")
+    host = Host(proc, "pricer")
+    assert host.scan() == []
+    start(proc, 7, "java -jar pricer.jar")
+    assert host.scan() == ["pricer"]
+
+
+def test_known_exception_survives_a_hang(proc: Path) -> None:
+    start(proc, 7, "java GradleDaemon")
+    host = Host(proc, "java", "except:GradleDaemon")
+    assert host.scan() == []
+    hang(proc / "7/cmdline")
+    assert host.scan() == []
+    assert Host(proc, "java", "except:GradleDaemon").scan() == ["java"]
+
+
+def test_guess_ends_with_the_hang(proc: Path) -> None:
+    start(proc, 7, "jupyter-noteboo", hangs="cmdline")
+    host = Host(proc, "jupyter-notebook-server")
+    assert host.scan() == ["jupyter-notebook-server"]
+    start(proc, 7, "jupyter-noteboo other")
+    release(next(proc.parent.glob("ended-*/cmdline")))
+    wait_until(lambda: not waiting(), seconds=60, what="the end of the read", every=0.01)
+    host.scan()
+    assert not host.programs.any_runs()
+
+
+def test_announced_program_is_read_beyond_the_bound(proc: Path) -> None:
+    host = Host(proc, "pricer", "steam")
+    for first in (100, 200):
+        for pid in range(first, first + 50):
+            start(proc, pid, "rsync", hangs="cmdline")
+        assert host.scan() == []
+    start(proc, 300, "steam")
+    assert host.scan() == ["steam"]
+    start(proc, 301, "java -jar pricer.jar")
+    host.programs.examine(301, announced=True)
+    assert host.finish() == ["steam", "pricer"]
+    assert waiting() < MAX_WORKERS
+
+
+def test_blocked_processes_leave_workers_for_others(proc: Path) -> None:
+    start(proc, 5, "java -jar pricer.jar")
+    for pid in range(100, 200):
+        start(proc, pid, "rsync", hangs="cmdline", state=b"D")
+    assert Host(proc, "pricer").scan() == ["pricer"]
+
+
+@pytest.mark.parametrize("file", ["cmdline", "stat"])
+def test_hang_of_process_1_hides_nothing(proc: Path, file: str) -> None:
+    hang(proc / "1" / file)
+    start(proc, 5, "java")
+    procfs = Procfs(str(proc))
+    assert (procfs.hidden_problem(), procfs.kubernetes_process()) == ("", None)
+    assert Host(proc, "java").scan() == ["java"]
+    begun = time.monotonic()
+    assert (procfs.read(1) is None) == (file == "stat")
+    assert (waiting(), time.monotonic() - begun < DEADLINE) == (1, True)
+
+
+def test_hanging_environment_gives_no_idle_times(proc: Path) -> None:
+    start(proc, 7, GNOME, hangs="environ")
+    (proc / "7/comm").write_text(GNOME)
+    assert desktop_programs(Procfs(str(proc)), {os.getuid()}) == ({GNOME}, {os.getuid(): None})
+
+
+@pytest.mark.quick(0)
+def test_polling_agent_outlasts_100_hangs(proc: Path, tmp_path: Path) -> None:
+    for pid in range(100, 200):
+        start(proc, pid, "rsync", hangs="cmdline")
+    (config := tmp_path / "list.toml").write_text('programs = ["pricer"]')
+    with agent(config, "--poll", f"--proc-root={proc}") as watching:
+        watching.expect("Further processes are not logged")
+        start(proc, 300, "java -jar pricer.jar")
+        assert watching.expect("pricer runs")["pid"] == 300
+        process = psutil.Process(watching.process.pid)
+        assert process.num_threads() <= MAX_WORKERS + 1
+        assert process.num_fds() <= 2 * MAX_WORKERS + 10
+        process.send_signal(signal.SIGTERM)
+        assert watching.process.wait(10) == 0
+
+
+@pytest.mark.quick(0)
+def test_match_names_hangs_and_ancestors(proc: Path) -> None:
+    start(proc, 5, "dockerd", cgroup=SYSTEMD_POD)
+    start(proc, 6, "java", cgroup=DOCKER, ppid=5)
+    start(proc, 7, "java", cgroup=DOCKER, hangs="cmdline")
+    command = [AGENT, "match", "--program=java", f"--proc-root={proc}"]
+    shown = json.loads(subprocess.check_output([*command, "-o", "json"], timeout=60))
+    assert ([it["pid"] for it in shown["fires"]], shown["hanging"]) == ([7], [7])
+    assert [(it["pid"], it["why"]) for it in shown["nearMisses"]] == [(6, "started by a pod")]
+    assert "only the name counts for 1 process" in subprocess.check_output(command, text=True, timeout=60)
+
+
+def launched(root: Path) -> Host:
+    start(root, 7, "Rscript model.R")
+    host = Host(root, "Rscript")
+    assert host.scan() == ["Rscript"]
+    start(root, 7, "R --file=model.R")
+    assert host.scan() == []
+    return host
+
+
+def test_launcher_counts_until_its_process_ends(proc: Path) -> None:
+    host = launched(proc)
+    assert host.programs.any_runs()
+    host.programs.report_again()
+    assert host.scan() == ["Rscript"]
+    shutil.rmtree(proc / "7")
+    assert not host.programs.any_runs()
+
+
+def test_launcher_does_not_pass_to_a_reused_pid(proc: Path) -> None:
+    host, stat = launched(proc), proc / "7/stat"
+    stat.write_text(stat.read_text().replace(" 70 ", " 71 "))
+    assert (host.scan(), host.programs.any_runs()) == ([], False)
+
+
+@pytest.mark.parametrize(
+    ("entries", "counts"),
+    [
+        (["java", "Rscript"], True),
+        (["java"], False),
+        (["exact:Rscript"], False),
+        (["Rscript", "except:R"], False),
+    ],
+)
+def test_launcher_follows_a_new_list(proc: Path, entries: list[str], *, counts: bool) -> None:
+    host = launched(proc)
+    host.programs.use(config_from(origins(entries)))
+    host.programs.report_again()
+    assert (host.scan(), host.programs.any_runs()) == (["Rscript"] * counts, counts)
