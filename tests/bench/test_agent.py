@@ -23,7 +23,8 @@ from fivespot.core.agent.matching.proc_events import Event, Exec, decode
 from fivespot.core.agent.matching.process import UNIT
 from fivespot.core.instant import format_instant
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL
-from tests.adapters.node.started import program, running, unique
+from tests.adapters.node.hanging import release
+from tests.adapters.node.started import SLEEP, program, running, unique
 from tests.agent import running as agents
 from tests.agent.nodes import ANNOTATIONS
 from tests.bench.bus_relay import relayed
@@ -216,6 +217,11 @@ def at_rest(pid: int) -> str:
     return f"{memory:.1f} MB resident, {busy / 60:.2%} of a core at rest (load {os.getloadavg()[0]:.1f})"
 
 
+def last_fork() -> int:
+    """Return the number of processes and threads that have begun since the boot."""
+    return int(Path("/proc/stat").read_text().partition("\nprocesses ")[2].split()[0])
+
+
 def requests_of(watching: agents.RunningAgent, admin: NodeClient, path: Path, exec_times: ExecTimes) -> str:
     """Time the slow case: the agent does not know that the last request is gone, so it reads the Node."""
     stored = []
@@ -253,6 +259,60 @@ def test_budget(
         admin.patch({"metadata": {"annotations": {AGENT_HEARTBEAT: None}}})
         print(f"start {start * 1000:.0f} ms, {at_rest(watching.process.pid)}")
         assert admin.read().heartbeat
+
+
+@pytest.mark.timeout(900)
+def test_budget_beside_hanging_processes(
+    control_plane: ControlPlane, installed: Sequence[str | Path], service: Sequence[str], tmp_path: Path
+) -> None:
+    """The same targets, with 32 MB, beside 2,000 processes of which ten hang.
+
+    In the agent's mount namespace, their `cmdline` is a pipe without a writer. A real memory lock would also
+    stop `ps` for every other user of this machine.
+    """
+    name, pipe, config = unique(), tmp_path / "pipe", tmp_path / "reclaim.toml"
+    register(control_plane, name)
+    control_plane.kubectl("label", "node", name, f"{AGENT_LABEL}=enabled")
+    path = program(tmp_path, name)
+    config.write_text(f'match_commands = ["{name}"]\n')
+    os.mkfifo(pipe)
+    admin = NodeClient(name, functools.partial(find_access, str(control_plane.admin_kubeconfig)))
+    options = ("--kubeconfig", kubelet(control_plane, name), "--node-name", name)
+    with ExitStack() as stack:
+        stack.enter_context(closing(admin))
+        crowd = stack.enter_context(
+            running(["sh", "-c", f"for _ in $(seq 1990); do {SLEEP} 900 & done; wait"])
+        )
+        wait_until(
+            lambda: len(psutil.Process(crowd).children()) == 1990, seconds=120, what="the crowd", every=1
+        )
+        # A scan begins with the highest pids.
+        hanging = [stack.enter_context(running([SLEEP, "900"])) for _ in range(10)]
+        mounts = "".join(f"mount --bind {pipe} /proc/{pid}/cmdline && " for pid in hanging)
+        inside = (*service, "unshare", "--mount", "sh", "-c", f'{mounts}exec "$@"', "sh")
+        watching = stack.enter_context(
+            agents.agent(config, *options, inside=inside, program=installed, dry=False)
+        )
+        for _ in hanging:
+            watching.expect("a read hangs")
+        wait_until(lambda: admin.read().heartbeat, seconds=120, what="the first scan", every=0.5)
+        # Each program that starts on this machine costs the agent an event.
+        before = last_fork()
+        print(f"{at_rest(watching.process.pid)}, while {last_fork() - before} processes and threads began")
+        exec_times = stack.enter_context(closing(ExecTimes()))
+        print(requests_of(watching, admin, path, exec_times))
+        stored = []
+        for number in range(15):
+            # The reads return, and hang again in the whole scan that follows a new list.
+            release(pipe)
+            config.write_text(f'match_commands = ["{name}", "{name}-{number}"]\n')
+            watching.expect(f"read {config}")
+            begun = exec_times.of(run(path, b"0.05"))
+            stored.append(at(watching.expect("requested the machine back")) - begun)
+            admin.patch({"metadata": {"annotations": dict.fromkeys(ANNOTATIONS)}})
+            time.sleep(0.7)
+        memory = psutil.Process(watching.process.pid).memory_info().rss / 1e6
+        print(f"while a scan meets them: {shown(stored)}; {memory:.1f} MB (load {os.getloadavg()[0]:.1f})")
 
 
 @pytest.mark.timeout(900)
