@@ -181,6 +181,25 @@ def test_polling_agent_outlasts_100_hangs(proc: Path, tmp_path: Path) -> None:
 
 
 @pytest.mark.quick(0)
+@pytest.mark.skipif(os.getuid() != 0 or not Path("/dev/fuse").exists(), reason="a mount needs root and FUSE")
+def test_agent_outlasts_a_dead_mount(proc: Path, tmp_path: Path) -> None:
+    (dead := tmp_path / "dead").mkdir()
+    start(proc, 5, "steam")
+    start(proc, 7, "java")
+    start(proc, 8, "rsync")
+    (proc / "8/cmdline").unlink()
+    (proc / "8/cmdline").symlink_to(dead / "file")
+    (config := tmp_path / "list.toml").write_text(f'programs = ["steam", "{dead}/bin/java"]')
+    # No server reads the device, so each access waits in the kernel, as on NFS.
+    mount = f"mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 dead {dead}"
+    inside = ("unshare", "--mount", "sh", "-c", f'exec 3<>/dev/fuse && {mount} && exec "$@"', "sh")
+    with agent(config, "--poll", f"--proc-root={proc}", inside=inside) as watching:
+        assert [watching.expect(" runs")["pid"] for _ in range(2)] == [5, 7]
+        watching.process.send_signal(signal.SIGTERM)
+        assert watching.process.wait(10) == 0
+
+
+@pytest.mark.quick(0)
 def test_match_names_hangs_and_ancestors(proc: Path) -> None:
     start(proc, 5, "dockerd", cgroup=SYSTEMD_POD)
     start(proc, 6, "java", cgroup=DOCKER, ppid=5)
