@@ -171,7 +171,7 @@ def _load(options: Options, node: NodeState | None) -> Iterator[str]:
     usage = Usage().after(time.monotonic(), processor_times(options.load_cgroups))
     time.sleep(1)
     usage = usage.after(time.monotonic(), processor_times(options.load_cgroups))
-    groups = listed(usage.counters, 5)
+    groups = listed(usage.counters, 5) or f"none of {options.load_cgroups} exists now"
     yield f"{groups}: {load_text(usage.used / usage.seconds, usage.seconds, node.load_limit)}"
 
 

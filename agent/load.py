@@ -40,7 +40,7 @@ class Load:
         self.is_on = listed or limit is not None
         # A heartbeat must not confirm a limit that has not arrived.
         problem = None if node is None else "its Node has no limit; set spec.reclaim.onLoad"
-        usage, sign, detail = Usage(), Sign.UNKNOWN if self.is_on else None, ""
+        usage, sign, detail = Usage(), Sign.UNKNOWN if limit or (listed and node is None) else None, ""
         if limit is not None:
             try:
                 usage, problem = self._usage.after(self._clock(), self._read()), ""

@@ -9,10 +9,12 @@ from typing import Final, NamedTuple
 
 import attrs
 
+from fivespot.adapters.node.proc_files import LIMIT_OLD
 from fivespot.adapters.node.procfs import Examined, Procfs
-from fivespot.adapters.node.workers import MAX_WORKERS, PATIENCE, Job
+from fivespot.adapters.node.workers import MAX_WORKERS, PATIENCE, Job, waiting
 from fivespot.agent.status import Status
 from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.matching.lasting import Earlier
 from fivespot.core.agent.matching.match import Hit, Matcher, Miss, Undecided
 from fivespot.core.agent.matching.process import Exclusion, ProcessFacts
 from fivespot.core.agent.matching.scans import Scan, next_scan
@@ -23,15 +25,16 @@ _MAX_LOGGED: Final = 50
 """Hanging processes that get a line. With more, the arguments of most other processes are unread, too."""
 _PAUSE: Final = 0.05
 """Seconds for which a scan rests after its first report. The thread that sends it needs the interpreter."""
+_TOO_MANY: Final = "so many reads hang that the arguments of other processes are unread, too; check the host's network mounts"
 _BY_ARGUMENTS: Final = (Miss(Exclusion.EXCEPTION), Miss(Exclusion.SYSTEM_JOB))
 
 
 @attrs.define
 class _Counted:
-    """A process that matches. `hit` outlasts an exec; it is None if it was a guess, because a read hung."""
+    """A process that matches. `earlier` is None if the hit was a guess, because a read hung."""
 
     started: int
-    hit: Hit | None = None
+    earlier: Earlier | None = None
     reported: bool = False
 
 
@@ -46,7 +49,7 @@ class _Reading(NamedTuple):
 
 
 class Programs:
-    """The processes of the host, as far as they match. No method waits for a read that is late.
+    """The processes of the host, as far as they match. Only `any_runs` may wait for a read that is late.
 
     `report` takes a match's reason and executable. If it returns False, the next scan calls it again.
     """
@@ -83,13 +86,18 @@ class Programs:
         """The monotonic time at which the oldest unfinished reading began. Any thread may ask."""
         return min((it.job.begun for it in self._late), default=math.inf)
 
+    @property
+    def problem(self) -> str:
+        """Why a listed program may run unnoticed; empty if none can."""
+        return _TOO_MANY * (waiting() >= LIMIT_OLD)
+
     def use(self, config: AgentConfig) -> None:
         """Take another list. A process no longer counts by an entry that this list lacks."""
         before, self._matcher = self._matcher, Matcher(config)
         self._counted = {
             pid: it
             for pid, it in self._counted.items()
-            if it.hit is None or before.entries_of(it.hit) <= self._matcher.entries_of(it.hit)
+            if not it.earlier or before.entries_of(it.earlier.hit) <= self._matcher.entries_of(it.earlier.hit)
         }
 
     def report_again(self) -> None:
@@ -118,7 +126,7 @@ class Programs:
     def examine(self, pid: int, *, announced: bool) -> None:
         """Match one process, and report it if it is new. If its read is late, `proceed` does that."""
         counted = self._counted.get(pid)
-        earlier = (counted.started, counted.hit) if counted and counted.hit else None
+        earlier = counted.earlier if counted else None
         examine = functools.partial(
             self._procfs.examine, pid, self._matcher, self._itself, announced=announced, earlier=earlier
         )
@@ -164,8 +172,8 @@ class Programs:
         at, counted = datetime.now(UTC), self._counted.get(facts.pid)
         if counted is None or counted.started != facts.started:
             counted = self._counted[facts.pid] = _Counted(facts.started)
-        if not facts.hangs:
-            counted.hit = hit
+        if not facts.hangs and (counted.earlier is None or counted.earlier.hit != hit):
+            counted.earlier = Earlier(hit, facts.started, facts.exe, facts.comm)
         if counted.reported or not self._report(reason_of_program(hit.pattern), hit.executable):
             return
         counted.reported = True

@@ -120,6 +120,7 @@ def command(
     """Request this machine back as soon as a configured program runs.
 
     With `on_unlock = true` in the configuration, an unlock or a login at the desktop requests it, too.
+    So does a high load of the owner, if the machine has spec.reclaim.onLoad.
 
     The agent writes only annotations of its own Node. It never stops or delays a program.
     """

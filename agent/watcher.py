@@ -46,7 +46,7 @@ class Watcher:
         choice: of the detector.
         status: gets problems, matches, and the detector in use.
         submit: takes a match's reason and executable. If it returns False, the next scan submits it again.
-        scanned: takes the list and the triggers after each scan of all processes.
+        scanned: takes the list and the triggers after each scan.
         newly_armed: when it is set, the programs that already run have to be submitted again.
         presence: gets each match, and the signs of the owner once a second.
         ticked: is called after that.
@@ -187,7 +187,8 @@ class Watcher:
         self._running = self._programs.any_runs()
         signs = [source.sign for source in self.sources.values()]
         signs += [Sign.PROGRAM] if self._running else []
-        signs += [Sign.UNKNOWN] if self._hidden or not self.config.armed else []
+        self._status.problem("arguments", unread := self._programs.problem)
+        signs += [Sign.UNKNOWN] if self._hidden or unread or not self.config.armed else []
         self.presence.checked([sign for sign in signs if sign is not None])
 
     def _report(self, why: str, executable: str) -> bool:

@@ -22,24 +22,31 @@ def processor_times(patterns: str, mount: Path = MOUNT) -> dict[str, float]:
     `patterns` has paths from the top of the hierarchy, with commas between them. `*` is a wildcard.
 
     Raises:
-        FivespotError: no group matches, or one has no counter.
+        FivespotError: neither a group nor its parent exists, or a group has no counter.
     """
     found: dict[Path, float] = {}
-    for pattern in filter(None, (it.strip("/ ") for it in patterns.split(","))):
-        each = (_times(mount / top, pattern, name, before, units) for top, name, before, units in _COUNTERS)
-        times = next(filter(None, each), {})
+    named = [pattern for it in patterns.split(",") if (pattern := it.strip("/ "))]
+    for pattern in named:
+        times = _counted(mount, pattern)
         if not times and _groups(mount / "systemd", pattern):
             raise FivespotError(
                 f"the kernel counts no processor time for {pattern}; "
                 f"run `systemctl set-property {Path(pattern).name} CPUAccounting=yes`"
             )
         found |= times
-    if not found:
+    # The group of a login or a container exists only while it is used.
+    parents = (parent for it in named if (parent := it.rpartition("/")[0]))
+    if not (found or any(_counted(mount, it) for it in parents)):
         raise FivespotError(
             f"there is no control group {patterns} in {mount}; correct --load-cgroups, "
             "or install the agent as a service: a pod does not see the groups of its host"
         )
     return {str(group): it for group, it in found.items() if found.keys().isdisjoint(group.parents)}
+
+
+def _counted(mount: Path, pattern: str) -> dict[Path, float]:
+    each = (_times(mount / top, pattern, name, before, units) for top, name, before, units in _COUNTERS)
+    return next(filter(None, each), {})
 
 
 def _times(top: Path, pattern: str, name: str, before: str, units: float) -> dict[Path, float]:

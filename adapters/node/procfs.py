@@ -11,6 +11,7 @@ import attrs
 from fivespot.adapters.node.links import real_path
 from fivespot.adapters.node.proc_files import LIMIT_NEW, ProcessFiles, list_pids, opened
 from fivespot.adapters.node.workers import PATIENCE, Busy, Hangs, Job, call, guarded
+from fivespot.core.agent.matching.lasting import Earlier
 from fivespot.core.agent.matching.match import NOBODY, Hit, Matcher, MatchResult, Miss, Undecided
 from fivespot.core.agent.matching.proc_stat import Stat, is_orphan_of
 from fivespot.core.agent.matching.process import (
@@ -71,14 +72,14 @@ class Procfs:
         itself: Itself = NOBODY,
         *,
         announced: bool = False,
-        earlier: tuple[int, Hit] | None = None,
+        earlier: Earlier | None = None,
     ) -> Examined | None:
         """Read a process and match it. Return None if the process has ended.
 
         Most processes miss by name, after three files; the others are read completely. After a hit, the
         executable is read again: if an exec has changed it in between, the answer is undecided. For a
-        process that ended unread, the result may be that of its fork. `earlier` is the start of a process
-        that had this pid, and its hit.
+        process that ended unread, the result may be that of its fork. `earlier` is of a process that had
+        this pid.
         """
 
         def examine() -> Examined | None:
@@ -86,7 +87,7 @@ class Procfs:
                 if files is None or (facts := _names(files, announced=announced)) is None:
                     return None
                 facts = self.with_links(facts, matcher)
-                hit = earlier[1] if earlier and earlier[0] == facts.started else None
+                hit = earlier.hit_for(facts) if earlier else None
                 answer = matcher.match(facts, itself, announced=announced, earlier=hit)
                 if not isinstance(answer, Undecided):
                     return facts, answer

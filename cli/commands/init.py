@@ -169,7 +169,8 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
 @click.option(
     "--keep-awake",
     is_flag=True,
-    help="Do not let a lent host sleep. Needs a program or --on-unlock.  [default: that of --like; else no]",
+    help="Do not let a lent host sleep. Needs a program, --on-unlock or --on-load.  "
+    "[default: that of --like; else no]",
 )
 @click.option(
     "--wake-up",

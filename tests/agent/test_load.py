@@ -40,5 +40,6 @@ def test_load_that_is_not_measured_is_not_away(tmp_path: Path) -> None:
     load = source(tmp_path)
     for node, problem in ((None, None), (CLOSED, "no limit"), (LIMITED, "no control group")):
         load.turn(node, listed=True)
-        assert (load.sign, load.lasting_reason) == (Sign.UNKNOWN, "")
+        # Without a limit, the problem keeps only a Node with `onLoad` closed.
+        assert (load.sign, load.lasting_reason) == (None if node is CLOSED else Sign.UNKNOWN, "")
         assert load.problem is None if problem is None else problem in load.problem

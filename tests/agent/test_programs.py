@@ -85,7 +85,7 @@ def test_hang_is_read_and_logged_once(proc: Path) -> None:
     host = Host(proc, "java", "steam")
     assert host.scan() == ["java", "steam"]
     assert host.scan() == []
-    assert (waiting(), host.log.getvalue().count("a read hangs")) == (2, 2)
+    assert (waiting(), host.log.getvalue().count("a read hangs"), host.programs.problem) == (2, 2, "")
 
 
 def test_late_read_is_used(proc: Path) -> None:
@@ -137,6 +137,7 @@ def test_announced_program_is_read_beyond_the_bound(proc: Path) -> None:
     host.programs.examine(301, announced=True)
     assert host.finish() == ["steam", "pricer"]
     assert waiting() < MAX_WORKERS
+    assert "arguments of other processes are unread" in host.programs.problem
 
 
 def test_blocked_processes_leave_workers_for_others(proc: Path) -> None:
@@ -227,6 +228,14 @@ def test_launcher_counts_until_its_process_ends(proc: Path) -> None:
     assert host.scan() == ["Rscript"]
     shutil.rmtree(proc / "7")
     assert not host.programs.any_runs()
+
+
+def test_match_of_a_title_ends_with_the_title(proc: Path) -> None:
+    start(proc, 7, "sshd ann@pts/0")
+    host = Host(proc, "argv:@pts/")
+    assert host.scan() == ["@pts/"]
+    start(proc, 7, "sshd ann@notty")
+    assert (host.scan(), host.programs.any_runs()) == ([], False)
 
 
 def test_launcher_does_not_pass_to_a_reused_pid(proc: Path) -> None:

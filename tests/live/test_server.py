@@ -10,6 +10,7 @@ import psutil
 import pytest
 
 from fivespot.core.agent.owner.load import BUSY, WINDOW
+from fivespot.core.names import LENT
 from tests.docs import sections
 from tests.live.office import NAME, README, Office, is_open, until
 from tests.live.test_plain_node import office  # noqa: F401 - a fixture
@@ -37,7 +38,10 @@ def test_busy_user_takes_the_server_back_and_pods_do_not(office: Office) -> None
     with office.controller(run):
         office.reach("Active")
         begun = len(office.versions()) - 1
-        pods = [pod("default", f"busy-{n}", NAME, does=_BURN) for n in range(_PODS)]
+        pods = [
+            pod("default", f"busy-{n}", does=_BURN, tolerations=[{"key": LENT, "operator": "Exists"}])
+            for n in range(_PODS)
+        ]
         office.plane.kubectl(
             "create", "-f", "-", input=json.dumps({"apiVersion": "v1", "kind": "List", "items": pods})
         )

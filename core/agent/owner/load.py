@@ -34,6 +34,8 @@ class Usage:
 
     def after(self, now: float, counters: Mapping[str, float]) -> "Usage":
         """Return the usage with another reading. A group that is new, or made anew, counts from now on."""
+        if self.totals and now - self.totals[-1][0] > WINDOW:
+            return Usage().after(now, counters)  # a suspend would dilute the next window
         used = sum(max(0.0, it - self.counters.get(group, it)) for group, it in counters.items())
         totals = (*self.totals, (now, used + (self.totals[-1][1] if self.totals else 0.0)))
         older = sum(at <= now - WINDOW for at, _ in totals)

@@ -33,6 +33,10 @@ def test_each_named_group_counts_once_and_no_pod(tmp_path: Path, top: str) -> No
     assert processor_times(named, mount) == {"user.slice": 3, docker: 4}
 
 
+def test_group_of_a_login_is_idle_after_the_logout(tmp_path: Path) -> None:
+    assert processor_times("user.slice/user-7.slice", groups(tmp_path, V2, {"user.slice": 3})) == {}
+
+
 def test_missing_counter_is_not_an_idle_owner(tmp_path: Path) -> None:
     mount = groups(tmp_path, V1, {"docker": 1})
     with pytest.raises(FivespotError, match="no control group user"):

@@ -33,6 +33,11 @@ def test_short_burst_does_not_count_and_a_long_one_ends() -> None:
     assert signs((60, 1), (15, 0))[-2:] == [Sign.LOAD, None]
 
 
+def test_window_begins_again_after_a_suspend() -> None:
+    woken = Usage().after(0, {"a": 0}).after(30, {"a": 0}).after(3600, {"a": 0})
+    assert (woken.sign(0.5), woken.after(3602, {"a": 16}).sign(0.5)) == (Sign.UNKNOWN, Sign.LOAD)
+
+
 def test_only_the_growth_of_a_known_group_counts() -> None:
     usage = (
         Usage().after(0, {"a": 500, "gone": 900, "anew": 700}).after(30, {"a": 503, "new": 800, "anew": 1})
