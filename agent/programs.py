@@ -25,7 +25,7 @@ _MAX_LOGGED: Final = 50
 """Hanging processes that get a line. With more, the arguments of most other processes are unread, too."""
 _PAUSE: Final = 0.05
 """Seconds for which a scan rests after its first report. The thread that sends it needs the interpreter."""
-_TOO_MANY: Final = "so many reads hang that the arguments of other processes are unread, too; check the host's network mounts"
+_TOO_MANY: Final = "many reads hang, so the arguments of other processes are unread; check the network mounts"
 _BY_ARGUMENTS: Final = (Miss(Exclusion.EXCEPTION), Miss(Exclusion.SYSTEM_JOB))
 
 
