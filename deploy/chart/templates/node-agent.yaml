@@ -1,7 +1,7 @@
 {{- if .Values.nodeAgent.enabled -}}
   {{- $inPod := eq .Values.nodeAgent.mode "pod" -}}
   {{- $arguments := .Values.nodeAgent.extraArgs | default list -}}
-  {{- $known := splitList " " "--kubeconfig --node-name --metrics-port --bind-address --detector --poll --skip-host-id-check --log-format --config --host-root --from-cluster --while-labelled" -}}
+  {{- $known := splitList " " "--kubeconfig --node-name --metrics-port --bind-address --detector --poll --load-cgroups --skip-host-id-check --log-format --config --host-root --from-cluster --while-labelled" -}}
   {{- range $arguments -}}
     {{- if and (not $inPod) (hasPrefix "-" .) (not (has (splitList "=" . | first) $known)) -}}
       {{- fail (printf "nodeAgent.extraArgs has %q, which the mode service does not take: write one of %s" . (join " " $known)) -}}
