@@ -195,7 +195,7 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
     *first_pod, clear, release = commands("trial.md", "Run a first pod")
     trial.type(*first_pod)
     trial.reach("Active")
-    status, explain, doctor, _on_the_host = commands("trial.md", "See that it works")
+    status, explain, doctor, *_on_the_host = commands("trial.md", "See that it works")
     assert "1 lent" in trial.type(status)
     assert "should be up" in trial.type(explain)
     trial.type(doctor)
