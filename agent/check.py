@@ -123,7 +123,7 @@ def _processes(
     when = "when a loan begins" if node is not None and node.closed else "at once"
     for each in surveyed.found:
         if isinstance(each.answer, Hit):
-            matches.append(str(each.answer.pattern))
+            matches.append(each.answer.pattern)
             by = f" of {each.details.user}" if each.details else ""
             yield (
                 f"{each.answer.pattern} runs now (process {each.facts.pid}{by}): "

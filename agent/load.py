@@ -40,14 +40,14 @@ class Load:
         self.is_on = listed or limit is not None
         # A heartbeat must not confirm a limit that has not arrived.
         problem = None if node is None else "its Node has no limit; set spec.reclaim.onLoad"
-        usage, sign, detail = Usage(), Sign.UNKNOWN if limit or (listed and node is None) else None, ""
+        may_have_limit = limit is not None or (listed and node is None)
+        sign = Sign.UNKNOWN if may_have_limit else None
+        usage, detail = Usage(), ""
         if limit is not None:
             try:
                 usage, problem = self._usage.after(self._clock(), self._read()), ""
-                sign, detail = (
-                    usage.sign(limit),
-                    f"The load of your programs is {load_text(usage.cores, WINDOW, limit)}.",
-                )
+                sign = usage.sign(limit)
+                detail = f"The load of your programs is {load_text(usage.cores, WINDOW, limit)}."
             except FivespotError as error:
                 problem = str(error)
         self._usage, self.sign, self.detail = usage, sign, detail

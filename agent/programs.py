@@ -39,7 +39,7 @@ class _Counted:
 
 
 class _Reading(NamedTuple):
-    """A job, and what was known when it began."""
+    """The job that reads one process, with the matcher and the process's record at its start."""
 
     job: Job[Examined | None]
     pid: int

@@ -42,7 +42,7 @@ class Unlocks:
 
     @property
     def sign(self) -> Sign | None:
-        """Why the owner does not count as away now; None if nobody is at the desk, or if this is off."""
+        """Why the owner does not count as away now; None if no session is in use, or if this is off."""
         if not self.is_on:
             return None
         return self._follower.sign if self._follower is not None and self._problem == "" else Sign.UNKNOWN

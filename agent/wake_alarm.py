@@ -15,7 +15,7 @@ from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
 _CHECK: Final = 10.0
 """Seconds between two checks of whether the alarm has passed."""
 _RETRY: Final = Backoff(first=10.0, most=3600.0)
-"""systemd logs each failure, and a host without a hardware clock fails for ever."""
+"""Retries become rare: without a hardware clock each one fails, and systemd logs it."""
 _SAME: Final = timedelta(seconds=5)
 """If the host's clock is wrong, each read of the Node gives a slightly different time."""
 _PART: Final = "wake-up timer"
@@ -61,7 +61,8 @@ class WakeAlarm:
             at = next_alarm(self._node, datetime.now(UTC))
             if is_first or not _is_same(at, self.armed):
                 self._set(at)
-            is_first, wait = False, _RETRY.delay(self._failures, JITTER) if self._failures else _CHECK
+            is_first = False
+            wait = _RETRY.delay(self._failures, JITTER) if self._failures else _CHECK
             self._wake.wait(wait if at else None)
 
     def _set(self, at: datetime | None) -> None:

@@ -111,7 +111,7 @@ def _asking(waiting: dict[socket.socket, Caller]) -> list[socket.socket]:
 
 
 def _accept(server: socket.socket, waiting: dict[socket.socket, Caller]) -> None:
-    """Add new connections to `waiting`. If it is full, close the oldest of the user who has the most."""
+    """Add new connections to `waiting`. If it is full, close the oldest connection of the busiest user."""
     new: dict[socket.socket, int] = {}
     with suppress(OSError):
         # The kernel queues one more than it is asked to.

@@ -8,7 +8,7 @@ from fivespot.core.errors import FivespotError
 
 MOUNT: Final = Path("/sys/fs/cgroup")
 _COUNTERS: Final = (
-    # The hierarchy, the file, what stands before the number, and the units of a second.
+    # The hierarchy, the file, the label of the counter's line, and its units per second.
     ("", "cpu.stat", "usage_usec ", 1e6),
     ("unified", "cpu.stat", "usage_usec ", 1e6),
     ("cpuacct", "cpuacct.usage", "", 1e9),

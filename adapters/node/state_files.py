@@ -29,7 +29,7 @@ class DamageLog:
     _reported: dict[Path, object] = attrs.field(factory=dict)
 
     def report(self, path: Path, why: str, loss: str) -> None:
-        """Report a file, and what is lost with it."""
+        """Log a damaged file. `loss` is the consequence for the user."""
         stamp = file_stamp(path)
         if self._reported.get(path, ()) != stamp:
             self._reported[path] = stamp

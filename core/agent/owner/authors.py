@@ -19,8 +19,8 @@ def ends_after(
 ) -> dict[int, datetime]:
     """Return the end of each user, by uid, after a request. An `until` that has passed cancels.
 
-    A privileged user shortens all ends. Another user changes only their own, and gets none by a request
-    that the end of somebody else overrules.
+    A privileged user shortens all ends. Other users change only their own end. Their first request adds no
+    end if another user's end is later.
     """
     running = {uid: end for uid, end in ends.items() if now < end}
     if asker.is_privileged:

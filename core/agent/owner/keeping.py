@@ -34,8 +34,8 @@ class Keep:
         seconds: from the request to its end.
         uptime: seconds from the boot to the request; None after a reboot.
         node_uid: of the Node that has the end; empty while it waits.
-        authors: the uid of each user who has asked, and the seconds by which that user's end is before
-            `until`. So they follow a change of the clock. A keep without authors is anybody's.
+        authors: each requesting user's uid, and the seconds from that user's end to `until`. Being relative,
+            these ends follow a change of the clock. Each allowed user may change a keep without authors.
     """
 
     until: datetime

@@ -88,7 +88,7 @@ class Desk:
 
 
 def session_count(sessions: Sequence[Session]) -> str:
-    """Return how many desktops there are, and at how many nobody is."""
+    """Return the numbers of all desktops and of the locked ones. Behind a greeter, a desktop is locked."""
     desktops = [it for it in sessions if it.is_desktop and not it.has_ended]
     locked = sum(sign_at(it, sessions) is None for it in desktops)
     return f"{counted(len(desktops), 'desktop session')}, {locked} locked"

@@ -1,4 +1,4 @@
-"""The one rule for "somebody is at this desk", and which changes show that a person is back (ADR/0057)."""
+"""Which of logind's sessions are in use, and which changes show that a person is back (ADR/0057)."""
 
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any, Final
@@ -117,9 +117,9 @@ def _is_behind(session: Session, sessions: Iterable[Session]) -> bool:
 
 
 def sign_at(session: Session, sessions: Iterable[Session]) -> Sign | None:
-    """Return why somebody may be at one of the sessions; None if nobody is.
+    """Return why a person may be using this session; None if it is not in use.
 
-    Somebody is at each unlocked session, unless it is local and another one has its seat. That other one
+    An unlocked session is in use, unless it is local and another session has its seat. That session
     counts instead. So light-locker, which only shows a greeter, has locked the desk.
     """
     if not session.is_unlocked:
@@ -132,7 +132,7 @@ def sign_at(session: Session, sessions: Iterable[Session]) -> Sign | None:
 
 
 def sign_of(sessions: Collection[Session]) -> Sign | None:
-    """Return why somebody may be at the desk; None if nobody is."""
+    """Return why a person may be using the host; None if no session is in use."""
     signs = {sign_at(it, sessions) for it in sessions}
     return next((it for it in Sign if it in signs), None)
 

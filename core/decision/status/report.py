@@ -21,7 +21,6 @@ from fivespot.core.decision.status.conditions import Sources, conditions_of
 from fivespot.core.decision.status.progress import stalls_at
 from fivespot.core.decision.status.return_deadline import return_of
 from fivespot.core.decision.want import verdict as verdicts
-from fivespot.core.decision.want.verdict import announced_start
 from fivespot.core.instant import later
 
 _AT_ONCE: Final = frozenset({"Forbidden", "Invalid", reasons.REFERENCES_INVALID})
@@ -172,7 +171,7 @@ def _next_changes(context: ReconcileContext) -> tuple[datetime | None, datetime 
     The latter two stay as stored while the provider cannot be read.
     """
     verdict, target = context.verdict, context.target
-    opens = announced_start(verdict, context.status)
+    opens = verdicts.announced_start(verdict, context.status)
     if verdict.active is None:
         closes = context.status.next_cleanup
     else:
