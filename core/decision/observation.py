@@ -249,6 +249,7 @@ class PodView:
         placed: whether its creator has chosen the Node. Only the scheduler heeds a taint.
         claims: its PersistentVolumeClaims.
         arrived_at: when it was created or bound to the Node, by the API server's clock; None if unknown.
+        kept_by_finalizer: whether its deletion waits only for a finalizer, and no longer for its kubelet.
     """
 
     namespace: str
@@ -268,6 +269,7 @@ class PodView:
     placed: bool = False
     succeeded: bool = False
     arrived_at: datetime | None = None
+    kept_by_finalizer: bool = False
 
     @property
     def key(self) -> str:

@@ -1,6 +1,6 @@
 """Which pods must leave a Node before it is empty, and which to evict now, in parallel and without an order.
 
-Mirror pods of static pods, DaemonSet pods, and finished pods that are not being deleted may stay. A drain
+Mirror pods of static pods, DaemonSet pods, and finished pods that use nothing on the host may stay. A drain
 never force-deletes a pod: only its kubelet knows when it has ended. A pod that `may_complete` is not evicted,
 but the time-out ends it like any other.
 """
@@ -62,11 +62,12 @@ def is_completing(pod: PodView) -> bool:
 
 
 def _is_ending(pod: PodView) -> bool:
-    """Whether a finished pod is being deleted. The drain waits for it.
+    """Whether a finished pod waits for its kubelet to delete it. The drain waits for that, too.
 
-    Its kubelet first reports the end of the containers, and unmounts the volumes afterwards.
+    Its kubelet first reports the end of the containers, and unmounts the volumes afterwards. A finalizer uses
+    nothing on the host, and can stay long: a Job with `backoffLimitPerIndex` keeps a pod until its successor.
     """
-    return pod.finished and pod.deleting and not (pod.mirror or pod.daemon)
+    return pod.finished and pod.deleting and not (pod.mirror or pod.daemon or pod.kept_by_finalizer)
 
 
 def drain_of(

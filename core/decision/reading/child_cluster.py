@@ -89,6 +89,7 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
     bound_at = instant_or_none(
         condition_in(part(document, "status"), "PodScheduled").get("lastTransitionTime")
     )
+    deletion_grace = part(document, "metadata").get("deletionGracePeriodSeconds")
     return PodView(
         namespace=metadata.namespace,
         name=metadata.name,
@@ -97,7 +98,8 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         controller=owner,
         placed=placed,
         daemon=owner is not None and owner.kind == "DaemonSet",
-        forced=part(document, "metadata").get("deletionGracePeriodSeconds") in (0, 1),
+        forced=deletion_grace in (0, 1),
+        kept_by_finalizer=deletion_grace == 0 and bool(metadata.finalizers),
         skips_drain=drain == "skip",
         may_complete=drain.replace("-", "", 1) == "waitcompleted",
         mirror=names.MIRROR_POD in metadata.annotations,

@@ -7,6 +7,7 @@ import pytest
 from fivespot.core.decision.actions import EvictPod
 from fivespot.core.decision.node.drain import Drain, DrainHistory, drain_of
 from fivespot.core.decision.observation import BlockedEviction, NodeView, PodView
+from fivespot.core.decision.reading import read_pod
 from tests.model.observations import NOW, node, pod
 
 _NODE = node().value
@@ -51,6 +52,16 @@ def test_finished_pod_is_awaited_while_it_is_deleted(leaves_alone: dict[str, boo
     """A kubelet reports Succeeded or Failed when the containers have ended, and then unmounts volumes."""
     drain = _drain(pod(deleting=True, finished=True, **leaves_alone))
     assert (len(drain.remaining), drain.evictions, drain.done) == (int(waits), (), not waits)
+
+
+@pytest.mark.parametrize(
+    ("phase", "grace", "done"), [("Failed", 0, True), ("Failed", 1, False), ("Running", 0, False)]
+)
+def test_drain_waits_for_the_kubelet_but_no_finalizer(phase: str, grace: int, done: bool) -> None:
+    """When a kubelet has unmounted the volumes, it deletes the pod with the grace period 0."""
+    deleted = {"deletionTimestamp": "2026-03-02T12:00:00Z", "deletionGracePeriodSeconds": grace}
+    metadata = {"name": "sums-0", "finalizers": ["batch.kubernetes.io/job-tracking"], **deleted}
+    assert _drain(read_pod({"metadata": metadata, "status": {"phase": phase}})).done is done
 
 
 def test_terminating_pod_on_a_silent_node_is_not_awaited() -> None:
