@@ -46,6 +46,8 @@ LENT: Final = f"node.{MACHINE_GROUP}/lent"
 """It has another prefix, because `nodeTaints` refuses our own."""
 LENT_VALUE: Final = "true"
 HOURS_LEFT: Final = f"{MACHINE_GROUP}/hours-left"
+STAYS: Final = {f"{MACHINE_GROUP}/stays-{hours}h": hours for hours in (1, 2, 4, 8, 12, 24, 48)}
+"""The labels by which a pod asks for hours, each with the least `hours-left` at which a Node has it."""
 LEAVES_AT: Final = f"{MACHINE_GROUP}/leaves-at"
 LEAVING_TAINT: Final = f"{MACHINE_GROUP}/leaving"
 RECLAIM_REQUESTED: Final = f"{MACHINE_GROUP}/reclaim-requested"

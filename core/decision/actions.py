@@ -136,7 +136,7 @@ class LabelMachine:
 
 @attrs.frozen(kw_only=True)
 class Cordon:
-    """Make the Node unschedulable, mark the cordon as ours, and remove the label `hours-left`."""
+    """Make the Node unschedulable, mark the cordon as ours, and remove the labels of its hours."""
 
     node: str
     resource_version: str

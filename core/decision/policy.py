@@ -29,7 +29,7 @@ class Policy(DeprecatedPolicyFields):
         unsteady_window: if a provider changes its answer for the third time within this time, no machine
             joins until it has been the same for as long.
         agent_silent_after: how long the heartbeat of a node agent is valid; None for no limit.
-        label_hours: whether Nodes get the label `hours-left`, which changes each hour.
+        label_hours: whether Nodes get the labels `hours-left` and `stays-*`, which change by the hour.
         renew_marks: whether `awake-until` and `wanted-until` end unless they are renewed each hour.
             A simulation saves these steps, and those of the label.
         scan_wait: how long the Node of `spec.node` stays closed until its agent has scanned the host.

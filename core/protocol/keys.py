@@ -145,6 +145,8 @@ TABLE: Final[tuple[Key[Any], ...]] = (
         "the Node is lent; `5spot init --taint` uses the same key for a taint"),
     Key(names.HOURS_LEFT, _LABEL, _CONTROLLER, str, _RETURN | _LEAVE,
         "with `spec.notice`, the whole hours that the loan still lasts"),
+    *(Key(name, _LABEL, _CONTROLLER, str, _RETURN | _LEAVE, f"`hours-left` is at least {hours}")
+        for name, hours in names.STAYS.items()),
     Key(names.LEAVES_AT, _LABEL, _CONTROLLER, _unix_time, _RETURN | _LEAVE,
         "with `spec.notice`, the announced end, in Unix seconds"),
     Key(names.CONSENT, _LABEL, _ADMINISTRATOR, str, _NONE,

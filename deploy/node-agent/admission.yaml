@@ -60,7 +60,8 @@ spec:
   - name: labelsOfController
     expression: >-
       ['5spot.finos.org/awake-until', '5spot.finos.org/hours-left', '5spot.finos.org/leaves-at', '5spot.finos.org/reclaim-agent',
-        'node.5spot.finos.org/lent']
+        '5spot.finos.org/stays-1h', '5spot.finos.org/stays-2h', '5spot.finos.org/stays-4h', '5spot.finos.org/stays-8h',
+        '5spot.finos.org/stays-12h', '5spot.finos.org/stays-24h', '5spot.finos.org/stays-48h', 'node.5spot.finos.org/lent']
   # A controller that has lost its other permissions must still close a Node, and its patch has these keys.
   - name: keysOfClosing
     expression: >-

@@ -1,6 +1,6 @@
-"""The Job and the CronJob of docs/borrowers.md on a real node, with the real scheduler and Job controller.
+"""The Job and the CronJob of deploy/jobs on a real node, with the real scheduler and Job controller.
 
-The Job controller delays new pods by 10 s, doubled for each failure since the last success. So the ended
+The Job controller delays a new pod by 10 s, doubled for each earlier failure of its index. So the ended
 indexes complete before the desk leaves again.
 """
 
@@ -14,14 +14,13 @@ from typing import Any
 
 import attrs
 import pytest
-import yaml
 
 from fivespot.core.instant import format_instant
 from fivespot.core.names import HOURS_LEFT, LENT, RECLAIM_REASON, RECLAIM_REQUESTED
 from tests.cli.running import run
-from tests.docs import sections
 from tests.live import product
 from tests.live.product import World
+from tests.live.shipped_jobs import STEPS, extended, has_condition, right_sums, shipped, short_job
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
@@ -36,11 +35,6 @@ pytestmark = pytest.mark.xdist_group("node")
 PATIENCE = 240
 PROGRAM = "secret-pricer"
 """The owner's program."""
-STEPS = 5
-STEP = (
-    "[ $step != 2 ] || until [ -e $state.go ]; do : >$state.waits; sleep 0.2; done; echo $step >>$state.steps"
-)
-"""One step of the work. The third lasts until the test creates a file."""
 _CONTROLLERS = ("job", "cronjob", "deployment", "replicaset", "persistentvolume-binder")
 
 
@@ -130,15 +124,6 @@ def _object(version: str, kind: str, name: str, spec: dict[str, Any], **metadata
     return {"apiVersion": version, "kind": kind, "metadata": {"name": name, **metadata}, "spec": spec}
 
 
-def from_page(heading: str, *changes: tuple[str, str]) -> dict[str, Any]:
-    """Return the manifest below a heading, with our image, and with these texts replaced."""
-    (text,) = sections.blocks("borrowers.md", heading, "yaml")
-    for old, new in (("busybox:1.37", images.NAME), *changes):
-        assert text.count(old) == 1, old
-        text = text.replace(old, new)
-    return yaml.safe_load(text)
-
-
 # Each generator makes the desk leave, yields the phase in which it then rests, and brings it back.
 
 
@@ -211,16 +196,13 @@ def interrupt(floor: Floor, indexes: range, leaving: Leaving) -> None:
 def run_job(floor: Floor, parallelism: int, *leavings: Leaving) -> None:
     """Run the page's Job through these ends of a desk, and check its results and Events."""
     count = parallelism * len(leavings)
-    job = from_page("A Job", ("-lt 600", f"-lt {STEPS}"), ("sleep 1", STEP))
-    assert (job["spec"]["completionMode"], job["spec"]["backoffLimit"]) == ("Indexed", 3)
-    job["spec"] |= {"completions": count, "parallelism": parallelism}
-    floor.kubectl("create", "-f", "-", manifest=job)
+    floor.kubectl("create", "-f", "-", manifest=short_job(count, parallelism))
     floor.open(hours=6)
     for number, leaving in enumerate(leavings):
         interrupt(floor, range(number * parallelism, (number + 1) * parallelism), leaving)
     floor.until("the Job is complete", lambda: _is_complete(floor))
     results = [int((floor.work / f"sums-{index}.result").read_text()) for index in range(count)]
-    assert results == [sum(range(1, STEPS + 1)) + STEPS * index for index in range(count)]
+    assert results == right_sums(count)
 
     def told() -> list[str]:
         events = floor.world.get(floor.name, "events")
@@ -237,8 +219,7 @@ def run_job(floor: Floor, parallelism: int, *leavings: Leaving) -> None:
 
 
 def _is_complete(floor: Floor) -> bool:
-    jobs = floor.world.get(floor.name, "jobs")
-    return any(found["type"] == "Complete" for job in jobs for found in job["status"].get("conditions", ()))
+    return any(has_condition(job, "Complete") for job in floor.world.get(floor.name, "jobs"))
 
 
 @pytest.mark.timeout(1200)
@@ -264,23 +245,24 @@ def test_job_lives_through_a_reclaim(floor: Floor) -> None:
     run_job(floor, 2, reclaim)
 
 
+@pytest.mark.oldest
 def test_cronjob_takes_only_a_desk_with_enough_hours(floor: Floor) -> None:
-    """It asks for two hours."""
-    floor.open(hours=1.9)
+    """It asks for four hours."""
+    floor.open(hours=3.9)
 
-    def has_one_hour() -> bool:
+    def has_three_hours() -> bool:
         node = floor.world.get(floor.name, "node", floor.name)
         if node is None or [taint["key"] for taint in node["spec"]["taints"]] != [LENT]:
             return False
-        return node["metadata"]["labels"].items() >= {(HOURS_LEFT, "1"), (LENT, "true")}
+        return node["metadata"]["labels"].items() >= {(HOURS_LEFT, "3"), (LENT, "true")}
 
-    floor.until("the desk is ready, with one hour", has_one_hour)
-    floor.kubectl("create", "-f", "-", manifest=from_page("A CronJob"))
+    floor.until("the desk is ready, with three hours", has_three_hours)
+    floor.kubectl("create", "-f", "-", manifest=extended(shipped("cronjob.yaml"), "Ask for hours"))
     # The CronJob controller starts a missed run at once.
     missed = {"status": {"lastScheduleTime": format_instant(datetime.now(UTC) - timedelta(days=2))}}
     floor.kubectl("patch", "cronjob/report", "--subresource=status", "--type=merge", "-p", json.dumps(missed))
-    floor.until("the pod is refused", lambda: floor.is_refused("report-", "node affinity"))
+    floor.until("the pod is refused", lambda: floor.is_refused("report-", "missing required label"))
 
-    floor.open(hours=2.9)
+    floor.open(hours=4.9)
     floor.until("the run is complete", lambda: _is_complete(floor))
     assert {pod["spec"]["nodeName"] for pod in floor.pods("report-")} == {floor.name}

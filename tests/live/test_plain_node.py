@@ -4,7 +4,7 @@ There is no Cluster API. `office.py` says how the desk differs from a user's. Be
 
 * Evenings and mornings are edits of the schedule. The first precedes the controller, so any hour will do.
 * The owner has to be away for ten seconds instead of five minutes.
-* The Job has two short indexes, and a folder as its volume. The machine gets the `notice` that it needs.
+* The Job has two short indexes, and a folder as its volume.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from tests.live.office import (
     prepare_desk,
     until,
 )
-from tests.live.test_jobs import STEP, STEPS, from_page
+from tests.live.shipped_jobs import IMAGE, STEPS, right_sums, short_job
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.errors import KubectlFailed
 from tests.support.controlplane.pytest_plugin import StartControlPlane
@@ -98,17 +98,14 @@ def trial(office: Office) -> Iterator[None]:
 
 
 def submit_job(office: Office) -> None:
-    """Create the Job of docs/borrowers.md, and what that page says it needs: a claim, and notice."""
-    office.change(notice="10m")
+    """Create the Job of deploy/jobs, with a claim for its checkpoints."""
     size, shared = {"storage": "1Mi"}, {"accessModes": ["ReadWriteMany"]}
     for kind, spec in (
         ("PersistentVolume", {"capacity": size, "hostPath": {"path": str(office.work)}}),
         ("PersistentVolumeClaim", {"resources": {"requests": size}}),
     ):
         office.create({"apiVersion": "v1", "kind": kind, "metadata": {"name": "work"}, "spec": spec | shared})
-    job = from_page("A Job", ("-lt 600", f"-lt {STEPS}"), ("sleep 1", STEP))
-    job["spec"] |= {"completions": 2, "parallelism": 1}
-    office.create(job)
+    office.create(short_job(2, 1))
 
 
 def owners_day(office: Office) -> None:
@@ -294,8 +291,20 @@ def await_results(office: Office) -> None:
     until("the Job has ended", has_ended)
     assert _has(office.plane.get("job", "sums")["status"], "Complete")
     results = [int((office.work / f"sums-{index}.result").read_text()) for index in range(2)]
-    assert results == [sum(range(1, STEPS + 1)) + STEPS * index for index in range(2)]
+    assert results == right_sums(2)
     assert (office.work / "sums-1.steps").read_text().split() == [str(step) for step in range(STEPS)]
+
+
+def start_unchanged_jobs(office: Office) -> None:
+    """`test_job_mishaps.py` runs the unchanged Job to its end."""
+    office.node.load_busybox(IMAGE)
+    office.type("kubectl delete job sums")
+    apply_job, *_ = sections.commands("borrowers.md", "A Job")
+    for command in (apply_job, *sections.commands("borrowers.md", "A CronJob")):
+        office.type(command)
+    until("the report is done", lambda: _has(office.plane.get("job", "report-now")["status"], "Complete"))
+    until("four indexes run", lambda: office.plane.get("job", "sums")["status"].get("ready") == 4)
+    office.type("kubectl delete cronjobs,jobs --all --cascade=foreground --ignore-not-found")
 
 
 def assert_nothing_is_left(office: Office) -> None:
@@ -336,13 +345,14 @@ def test_readme_lends_a_desk_night_after_night(office: Office) -> None:
         await_half_done(office, 0)
         restart_at_night(office)
         game(office)
-        # The Job controller doubles its delay of 10 s, unless an index has succeeded since the last failure.
+        # The Job controller doubles its delay of 10 s for each failure of the same index.
         await_half_done(office, 1)
         upgrade_agent(office)
         morning(office)
         with opens(office):
             office.set_schedule(night=True)
         await_results(office)
+        start_unchanged_jobs(office)
         reclaim_by_a_new_program(office)
         release_too_early(office)
         for command in leave:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.names import EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH, HOURS_LEFT
+from fivespot.core.names import EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH, HOURS_LEFT, STAYS
 from tests.model import model
 from tests.model.effects import node_of
 from tests.model.plain_node import states
@@ -78,6 +78,12 @@ def no_node_promises_more_hours_than_it_has(life: "Life") -> bool:
     return end is not None and promised > max(end - life.now, timedelta())
 
 
+def the_labels_of_hours_agree(life: "Life") -> bool:
+    labels = life.fake.node.labels if life.fake.node is not None else {}
+    hours = int(labels.get(HOURS_LEFT, 0))
+    return any((name in labels) != (hours >= least) for name, least in STAYS.items())
+
+
 # A kubelet reports its unmounts
 
 
@@ -120,4 +126,8 @@ OF_ACTIONS: Final = (
     no_node_is_deleted_before_its_unmounts,
     no_kubelet_is_given_up_before_its_unmounts,
 )
-AT_REST: Final = (no_node_promises_more_hours_than_it_has, no_volume_keeps_the_host_longer)
+AT_REST: Final = (
+    no_node_promises_more_hours_than_it_has,
+    the_labels_of_hours_agree,
+    no_volume_keeps_the_host_longer,
+)

@@ -22,6 +22,7 @@ from fivespot.core.decision.cluster_api.manifest import drift
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.drain import owner_of
+from fivespot.core.decision.node.labels import NO_HOURS
 from fivespot.core.decision.observation import (
     CapiMachineView,
     Observation,
@@ -33,7 +34,7 @@ from fivespot.core.decision.observation import (
 from fivespot.core.decision.owner.ends import is_released
 from fivespot.core.decision.phase import RESTING, Phase, may_follow
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
-from fivespot.core.names import AWAKE_UNTIL, FINALIZER, HOST_IN_USE, HOURS_LEFT, PAUSED
+from fivespot.core.names import AWAKE_UNTIL, FINALIZER, HOST_IN_USE, PAUSED
 from fivespot.core.reconcile.caps import Stage, begins
 from tests.model.plain_node import decision_laws, states
 
@@ -232,7 +233,7 @@ def a_beginning_is_only_stored(seen: Seen) -> str | None:
         action
         for action in seen.actions
         if not isinstance(action, (*_FIRST, act.AnnotateMachine, act.Cordon, act.ForgetHost))
-        and not (isinstance(action, act.SetLabels) and action.labels == {HOURS_LEFT: None})
+        and not (isinstance(action, act.SetLabels) and action.labels.items() <= NO_HOURS.items())
         and not (isinstance(action, act.SetLabels) and action.labels.keys() == {AWAKE_UNTIL})
     ]
     return f"begins with {others}" if begins and others and not seen.killed else None

@@ -22,6 +22,7 @@ from fivespot.core.names import (
     LENT_SINCE,
     RECLAIM_RELEASE,
     SKIP_REMEDIATION,
+    STAYS,
 )
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.selection import Selection
@@ -113,7 +114,9 @@ def _phases(here: Lab) -> dict[str, str]:
 
 def _without_new_marks(node: Any) -> Any:
     meta = node["metadata"]
-    labels = {key: value for key, value in meta.get("labels", {}).items() if key not in (LENT, HOURS_LEFT)}
+    labels = {
+        key: value for key, value in meta.get("labels", {}).items() if key not in (LENT, HOURS_LEFT, *STAYS)
+    }
     marks = {"labels": labels, "annotations": {**meta.get("annotations", {}), AGENT_CONFIG: ""}}
     return {**node, "metadata": {**meta, **marks, "resourceVersion": "", "managedFields": []}}
 

@@ -10,11 +10,13 @@ from fivespot.core.decision.node.notice import Notice
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.want.verdict import stale_until
 from fivespot.core.instant import NO_END, later
-from fivespot.core.names import HOURS_LEFT, LEAVES_AT, LENT, LENT_VALUE
+from fivespot.core.names import HOURS_LEFT, LEAVES_AT, LENT, LENT_VALUE, STAYS
 from fivespot.core.protocol.keys import NodeStep, Place, removed_by
 
 NOT_LENT: Final[Mapping[str, None]] = removed_by(NodeStep.RETURN, Place.LABEL)
 """The change of labels for a Node that is no longer lent."""
+NO_HOURS: Final[Mapping[str, None]] = dict.fromkeys((HOURS_LEFT, *STAYS))
+"""The change of labels for a Node that promises no hours."""
 _HOUR: Final = timedelta(hours=1)
 _EARLY: Final = timedelta(minutes=2)
 """How much earlier the hours are lowered: the writes for a whole fleet take time."""
@@ -39,17 +41,31 @@ def label_upkeep(
         hours = _MOST_HOURS
     if context.paused_by is not None or context.machine.spec is None:
         # Nothing is kept up to date now, but the Node must not promise more than it has.
-        if promised is None or (hours is not None and promised.isdecimal() and int(promised) <= hours):
-            return (), wakes
-        return _changes(node, {HOURS_LEFT: _text(hours)}), wakes
+        if hours is not None and promised is not None and promised.isdecimal():
+            hours = min(hours, int(promised))
+        lowered = {name: value for name, value in hour_labels(hours).items() if name in node.labels}
+        return _changes(node, lowered), wakes
     # A label value cannot begin with a minus.
-    seconds = max(0, int(end.timestamp())) if end is not None else None
-    return _changes(node, {LENT: LENT_VALUE, LEAVES_AT: _text(seconds), HOURS_LEFT: _text(hours)}), wakes
+    seconds = str(max(0, int(end.timestamp()))) if end is not None else None
+    return _changes(node, {LENT: LENT_VALUE, LEAVES_AT: seconds, **hour_labels(hours)}), wakes
+
+
+def hour_labels(hours: int | None) -> Mapping[str, str | None]:
+    """Return the labels of a Node that stays for so many hours; None removes a label.
+
+    Pods name a label of `STAYS` as the key of a spread constraint, which a starting kubelet does not check
+    again (ADR/0055). All Nodes have the same value, so the constraint never spreads the pods.
+    """
+    if hours is None:
+        return NO_HOURS
+    return {HOURS_LEFT: str(hours)} | {
+        name: "true" if hours >= least else None for name, least in STAYS.items()
+    }
 
 
 def withdraw_hours(node: NodeView | None) -> tuple[SetLabels, ...]:
-    """Return the action that removes `hours-left` from a Node that is due to leave, but not cordoned."""
-    return _changes(node, {HOURS_LEFT: None}) if node is not None else ()
+    """Return the action that removes the hours from a Node that is due to leave, but not cordoned."""
+    return _changes(node, NO_HOURS) if node is not None else ()
 
 
 def withdraw_labels(node: NodeView) -> tuple[SetLabels, ...]:
@@ -69,10 +85,6 @@ def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[dateti
 def _hours(left: timedelta) -> int:
     """Return the whole hours. An exact hour is rounded down too, so the label changes at the requeue."""
     return max(0, (left - _EARLY - timedelta.resolution) // _HOUR)
-
-
-def _text(number: int | None) -> str | None:
-    return None if number is None else str(number)
 
 
 def _changes(node: NodeView, wanted: Mapping[str, str | None]) -> tuple[SetLabels, ...]:

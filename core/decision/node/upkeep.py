@@ -2,7 +2,7 @@
 
 `decide` adds this to the plan of each machine that may touch its Node. The exceptions:
 
-* During a pause, only the label `hours-left` is lowered.
+* During a pause, only the hours in the labels are lowered.
 * While the owner waits for the host, the upkeep waits.
 * If the plan begins a removal or patches the Node, the upkeep waits for the reconcile that follows.
 * A Node that leaves keeps its labels and its cordon, and gets no new NoExecute taint.
@@ -90,7 +90,7 @@ def _extended(plan: Plan, actions: tuple[Action, ...], wakes: tuple[datetime, ..
 def _labels(
     context: ReconcileContext, node: NodeView, notice: Notice | None, *, closes: bool
 ) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
-    """Return the change of labels, and when the next is due. The removal itself withdraws `hours-left`."""
+    """Return the change of labels, and when the next is due. The removal itself withdraws the hours."""
     if not context.keeps_host:
         return withdraw_labels(node), ()
     return ((), ()) if closes else label_upkeep(context, node, notice)

@@ -6,7 +6,7 @@ from typing import Final
 from fivespot.core import names
 from fivespot.core.api.machine_status import Reclaim
 from fivespot.core.decision.actions import ChangeNode, differing
-from fivespot.core.decision.node.labels import NOT_LENT
+from fivespot.core.decision.node.labels import NO_HOURS, NOT_LENT
 from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.decision.plain_node.context import PlainContext
@@ -67,13 +67,7 @@ def open_(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
 
 def close(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Set our taint, and cordon the Node. A cordon that is there may be a user's, and stays."""
-    return _change(
-        context,
-        node,
-        NodeStep.CLOSE,
-        taints=_with_taint(node),
-        labels={names.HOURS_LEFT: None},
-    )
+    return _change(context, node, NodeStep.CLOSE, taints=_with_taint(node), labels=NO_HOURS)
 
 
 def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> tuple[ChangeNode, ...]:

@@ -15,6 +15,7 @@ from fivespot.core.api.common import OwnerReference
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.cluster_api.manifest import creations
 from fivespot.core.decision.knowledge import Absent, Known, Present
+from fivespot.core.decision.node.labels import NO_HOURS
 from fivespot.core.decision.node.taints import taints_annotation
 from fivespot.core.decision.observation import (
     AgentConfigView,
@@ -36,7 +37,6 @@ from fivespot.core.names import (
     CORDONED_BY,
     FINALIZER,
     HOST_IN_USE,
-    HOURS_LEFT,
     NODE_CLUSTER_NAMESPACE,
     NODE_MACHINE,
     RECLAIM_HOLD,
@@ -173,7 +173,7 @@ class FakeCluster:
         match action:
             case act.Cordon():
                 annotated = {**annotations, CORDONED_BY: action.mark}
-                labels = _merged(self.node.labels, {HOURS_LEFT: None})
+                labels = _merged(self.node.labels, NO_HOURS)
                 self.node = attrs.evolve(self.node, unschedulable=True, annotations=annotated, labels=labels)
             case act.Uncordon():
                 unmarked = _merged(annotations, {CORDONED_BY: None})

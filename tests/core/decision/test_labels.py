@@ -7,6 +7,7 @@ import attrs
 import pytest
 
 from fivespot.core.decision.actions import SetLabels
+from fivespot.core.decision.node.labels import hour_labels
 from fivespot.core.decision.observation import Slot
 from fivespot.core.instant import NO_END, format_instant
 from fivespot.core.names import HOURS_LEFT, LEAVES_AT, LENT, OVERRIDE
@@ -38,6 +39,15 @@ def _labels(made):
     }
 
 
+def _hours(text):
+    """Return the labels of a Node with this `hours-left`."""
+    return {key: value for key, value in hour_labels(int(text)).items() if value}
+
+
+def _stays(*hours, value="true"):
+    return {f"5spot.finos.org/stays-{each}h": value for each in hours}
+
+
 def _with_notice(**labels):
     found = node(labels={LENT: "true", LEAVES_AT: str(int(_END.timestamp())), **labels})
     return up(machine(notice="0s"), provider=provider(nextTransitionTime=format_instant(_END)), node=found)
@@ -61,9 +71,27 @@ def test_hours_fall_once_an_hour_and_never_exceed_the_truth():
     assert {after[0] - before[0] for before, after in pairwise(written[1:])} == {HOUR}
 
 
-@pytest.mark.parametrize(("before", "after"), [("5", {HOURS_LEFT: "4"}), ("4", {}), ("3", {})])
+def test_node_has_each_step_up_to_its_hours():
+    assert _labels(look(_with_notice())) == {HOURS_LEFT: "4", **_stays(1, 2, 4)}
+
+
+def test_step_goes_in_the_write_that_lowers_the_hours():
+    made = look(_with_notice(**_hours("4")), NOW + HOUR)
+    assert (kinds(made), _labels(made)) == (["SetLabels"], {HOURS_LEFT: "3", **_stays(4, value=None)})
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        (_hours("8"), {HOURS_LEFT: "4", **_stays(8, value=None)}),
+        (_hours("4"), {}),
+        (_hours("3"), {}),
+        ({HOURS_LEFT: "5"}, {HOURS_LEFT: "4"}),
+        (_stays(4, 8), _stays(8, value=None)),
+    ],
+)
 def test_pause_lowers_the_hours_and_changes_nothing_else(before, after):
-    obs = attrs.evolve(_with_notice(**{HOURS_LEFT: before, LENT: "wrong"}), cluster=cluster(paused=True))
+    obs = attrs.evolve(_with_notice(**{**before, LENT: "wrong"}), cluster=cluster(paused=True))
     assert _labels(look(obs)) == after
 
 
@@ -71,8 +99,8 @@ def test_pause_lowers_the_hours_and_changes_nothing_else(before, after):
     "waits", [{"slot": Slot.WAITING}, {"cluster": cluster(paused=True)}, {"pods": UNREADABLE}]
 )
 def test_node_that_is_due_and_not_cordoned_promises_no_hours(waits):
-    obs = attrs.evolve(_with_notice(**{HOURS_LEFT: "4"}), provider=provider(active=False), **waits)
-    assert _labels(look(at_rest(obs))) == {HOURS_LEFT: None}
+    obs = attrs.evolve(_with_notice(**_hours("4")), provider=provider(active=False), **waits)
+    assert _labels(look(at_rest(obs))) == {HOURS_LEFT: None, **_stays(1, 2, 4, value=None)}
 
 
 def _without_end(until, override=None, **labels):
@@ -97,16 +125,16 @@ def _without_end(until, override=None, **labels):
 )
 def test_known_stay_gives_hours_but_no_end_and_no_taint(until, override, hours):
     made = look(_without_end(until, override))
-    assert (kinds(made), _labels(made)) == ((["SetLabels"], {HOURS_LEFT: hours}) if hours else ([], {}))
+    assert (kinds(made), _labels(made)) == ((["SetLabels"], _hours(hours)) if hours else ([], {}))
 
 
 def test_node_that_is_always_lent_needs_no_further_write():
-    obs = _without_end(NO_END, **{HOURS_LEFT: "168"})
+    obs = _without_end(NO_END, **_hours("168"))
     assert [kinds(look(obs, NOW + hours * HOUR)) for hours in (0, 1, 5000)] == [[], [], []]
 
 
 def test_hours_fall_from_their_limit_in_time():
-    made = look(_without_end(NOW + 168.5 * HOUR, **{HOURS_LEFT: "168"}))
+    made = look(_without_end(NOW + 168.5 * HOUR, **_hours("168")))
     assert made.wake_at <= NOW + HOUR / 2
 
 
@@ -118,6 +146,6 @@ def test_earlier_known_stay_counts_before_the_announced_end():
 
 
 def test_hours_outlast_an_edit_but_no_outage_of_the_provider():
-    obs = at_rest(_without_end(NO_END, **{HOURS_LEFT: "168"}))
+    obs = at_rest(_without_end(NO_END, **_hours("168")))
     assert _labels(look(attrs.evolve(obs, provider=provider(generation=2, observedGeneration=1)))) == {}
-    assert _labels(look(attrs.evolve(obs, provider=UNREADABLE))) == {HOURS_LEFT: None}
+    assert _labels(look(attrs.evolve(obs, provider=UNREADABLE))) == dict.fromkeys(_hours("168"))

@@ -33,7 +33,7 @@ def _fields_in(checkout: Path) -> Iterator[str]:
 def _keys_in(checkout: Path) -> Iterator[str]:
     """Yield the labels, annotations, taints and finalizers of any domain, but no API versions."""
     for value in runpy.run_path(str(checkout / "core/names.py")).values():
-        for text in value if isinstance(value, tuple | frozenset) else (value,):
+        for text in value if isinstance(value, tuple | frozenset | dict) else (value,):
             if isinstance(text, str) and re.fullmatch(r"[\w.-]+/(?!v\d)[\w.-]+", text):
                 yield text
 

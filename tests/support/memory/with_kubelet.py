@@ -17,7 +17,7 @@ from typing import Final, NamedTuple
 from fivespot.core.api.reasons import MEMORY_AVAILABLE, MEMORY_SHORT, PODS_DISRUPTED
 from fivespot.core.names import MEMORY_TAINT
 from tests.cli.running import run
-from tests.live.test_jobs import from_page
+from tests.live.shipped_jobs import shipped
 from tests.support.controlplane import binaries as control_plane
 from tests.support.memory import desks
 from tests.support.memory.cluster import NETWORK, Cluster, Object, has, running, until
@@ -162,10 +162,10 @@ def own_limit(cluster: Cluster) -> Callable[[], Outcome]:
 
 
 def _submit(cluster: Cluster, *, takes: int, limit: int, tolerates: Sequence[str] = ()) -> str:
-    """Create the Job of docs/borrowers.md with one index. Return the prefix of its pods and files."""
+    """Create the Job of deploy/jobs with one index. Return the prefix of its pods and files."""
     name = f"sums-{next(_NUMBERS):03}"
-    program = (("work/sums", f"work/{name}"), ("-lt 600", "-lt 1"), ("sleep 1", _WORK.format(mib=takes)))
-    manifest = from_page("A Job", *program)
+    program = (("work/sums", f"work/{name}"), ("-lt 100", "-lt 1"), ("sleep 1", _WORK.format(mib=takes)))
+    manifest = shipped("job.yaml", *program)
     manifest["metadata"]["name"] = name
     manifest["spec"] |= {"completions": 1, "parallelism": 1}
     pod, size = manifest["spec"]["template"]["spec"], {"cpu": "750m", "memory": f"{limit}Mi"}

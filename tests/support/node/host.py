@@ -20,6 +20,7 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import os
+import shutil
 import signal
 import time
 from collections.abc import Iterator
@@ -66,6 +67,7 @@ _CGROUP_SECONDS = 30.0
 # From <linux/prctl.h>, <linux/sched.h> and <linux/mount.h>.
 _PR_SET_CHILD_SUBREAPER = 36
 _CLONE_NEWNS = 0x00020000
+_MNT_DETACH = 2
 _MS_BIND, _MS_REC, _MS_PRIVATE = 0x1000, 0x4000, 0x40000
 
 _libc = ctypes.CDLL(None, use_errno=True)
@@ -86,7 +88,7 @@ def _kill_descendants() -> None:
     deadline = time.monotonic() + _DEATH_SECONDS
     while time.monotonic() < deadline:
         # When a shim dies, its containers become our children.
-        for pid in _children():
+        for pid in _children(os.getpid()):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
         try:
@@ -97,14 +99,33 @@ def _kill_descendants() -> None:
         time.sleep(0.01)
 
 
-def _children() -> Iterator[int]:
+def cut_power() -> None:
+    """Kill all other processes of a node, and remove what a host keeps only in memory. Runs on that node."""
+    folder = Path.cwd()
+    while others := set(_children(os.getppid())) - {os.getpid()}:
+        for pid in others:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+        time.sleep(0.01)
+    for line in reversed(Path("/proc/self/mountinfo").read_text().splitlines()):
+        if (mount := line.split()[4]).startswith((f"{folder}/containerd-state/", f"{folder}/kubelet/")):
+            _call("umount2", os.fsencode(mount), _MNT_DETACH)
+    for name in ("containerd-state", "runc"):
+        shutil.rmtree(folder / name)
+    for hierarchy, _ in _hierarchies():
+        _remove(hierarchy / folder.name / "kubepods")
+
+
+def _children(parent: int) -> Iterator[int]:
+    """Yield the living children of a process."""
     for entry in Path("/proc").iterdir():
         if entry.name.isdecimal():
             with contextlib.suppress(OSError):
                 # The program's name is in parentheses and may contain anything.
-                # State and parent come after it.
+                # State and parent come after it, and later the number of threads.
                 fields = (entry / "stat").read_text().rpartition(")")[2].split()
-                if int(fields[1]) == os.getpid():
+                # A process whose first thread has ended is shown as a zombie, too.
+                if int(fields[1]) == parent and (fields[0] != "Z" or int(fields[17]) > 1):
                     yield int(entry.name)
 
 

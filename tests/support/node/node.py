@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import signal
 import subprocess
+import sys
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
@@ -22,7 +23,8 @@ _START_SECONDS = 60.0
 """The time for one program to become ready. It takes one second; the limit allows for a busy machine."""
 
 # Use -I and append to the path, so that our modules cannot hide those of the standard library.
-HOST = f"import sys; sys.path.append({str(_ROOT)!r}); from tests.support.node import host; host.main()"
+_IMPORT_HOST = f"import sys; sys.path.append({str(_ROOT)!r}); from tests.support.node import host"
+HOST = f"{_IMPORT_HOST}; host.main()"
 """The program of a node's parent process, for `python -I -c`."""
 
 
@@ -66,7 +68,7 @@ class Node(StoppedAtTheEnd):
         self.folder = self._processes.folder
         """The folder for all files of the node; removed by `stop`."""
         try:
-            self._start_containerd()
+            self._set_up_containerd()
             self._start_kubelet(provider_id, static_pods)
         except BaseException:
             self.stop()
@@ -84,6 +86,14 @@ class Node(StoppedAtTheEnd):
     def kill_kubelet(self) -> None:
         """Kill the kubelet for good. Its containers continue to run, and the Node gets no more heartbeats."""
         self._processes.end("kubelet", signal.SIGKILL)
+
+    def cut_power(self) -> None:
+        """Kill all processes, and boot again with the same disk. Return when the kubelet has reported."""
+        self.kill_kubelet()
+        self._processes.end("containerd", signal.SIGKILL)
+        self._run("power-cut", [sys.executable, "-I", "-c", f"{_IMPORT_HOST}; host.cut_power()"])
+        self._start_containerd()
+        self.restart_kubelet()
 
     def restart_kubelet(self) -> None:
         """Stop and start the kubelet. Return when it has registered again, and reported its Node."""
@@ -118,25 +128,33 @@ class Node(StoppedAtTheEnd):
         """Import an image archive, for pods with `imagePullPolicy: Never`."""
         # Run `ctr` as a process of the node:
         # the client unpacks the image, so it needs the mounts of containerd.
-        command = [*self._ctr, "images", "import", "--local", "--snapshotter=native", str(archive)]
-        self._processes.start("import", command)
-        wait_until(
-            lambda: self._processes.returncode("import") is not None, seconds=_START_SECONDS, what="the image"
-        )
-        if self._processes.returncode("import") != 0:
-            raise ControlPlaneFailed(f"the image cannot be imported:\n{self.log('import')}")
+        self._run("import", [*self._ctr, "images", "import", "--local", "--snapshotter=native", str(archive)])
 
-    def _start_containerd(self) -> None:
+    def load_busybox(self, name: str) -> None:
+        """Import the tests' image under a further name, for manifests that are applied unchanged."""
+        images.pack(self._programs.busybox, self.folder / "renamed.tar", name)
+        self.load_image(self.folder / "renamed.tar")
+
+    def _run(self, name: str, command: Sequence[str]) -> None:
+        self._processes.start(name, command)
+        wait_until(lambda: self._processes.returncode(name) is not None, seconds=_START_SECONDS, what=name)
+        if self._processes.returncode(name) != 0:
+            raise ControlPlaneFailed(f"{name} has failed:\n{self.log(name)}")
+
+    def _set_up_containerd(self) -> None:
         folder, ctr = self.folder, self._programs.containerd / "ctr"
         (folder / "cni").mkdir()
         (folder / "cni" / "test.conflist").write_text(settings.network(folder))
         (folder / "containerd.toml").write_text(settings.containerd(folder, self._programs))
         images.pack(self._programs.busybox, folder / "image.tar")
-        program = self._programs.containerd / "containerd"
-        self._processes.start("containerd", [str(program), "--config", str(folder / "containerd.toml")])
         self._ctr = [str(ctr), "--address", str(folder / "containerd.sock"), "--namespace", "k8s.io"]
-        self._await("containerd", lambda: _succeeds(*self._ctr, "version"))
+        self._start_containerd()
         self.load_image(folder / "image.tar")
+
+    def _start_containerd(self) -> None:
+        program = self._programs.containerd / "containerd"
+        self._processes.start("containerd", [str(program), "--config", str(self.folder / "containerd.toml")])
+        self._await("containerd", lambda: _succeeds(*self._ctr, "version"))
 
     def _start_kubelet(self, provider_id: str, static_pods: Sequence[Mapping[str, Any]]) -> None:
         folder = self.folder

@@ -16,6 +16,7 @@ from fivespot.adapters.telemetry.metrics import BLOCKED, EVICTED, FAILED, Metric
 from fivespot.core.agent.config.config_map import FULL_KEY, data_for
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.node.labels import NO_HOURS
 from fivespot.core.decision.node.taints import taints_annotation
 from fivespot.core.decision.observation import BlockedEviction, FoundTaint
 from fivespot.core.names import (
@@ -26,7 +27,6 @@ from fivespot.core.names import (
     APPLIED_TAINTS,
     CORDONED_BY,
     FIELD_MANAGER,
-    HOURS_LEFT,
     OWNER_FIRST_KEY,
     RECLAIM_REQUESTED,
     RECLAIM_REQUESTED_AT,
@@ -53,7 +53,7 @@ class ChildWrites:
             case act.Cordon() | act.Uncordon():
                 mark = action.mark if isinstance(action, act.Cordon) else None
                 meta = {"resourceVersion": action.resource_version, "annotations": {CORDONED_BY: mark}}
-                meta |= {"labels": {HOURS_LEFT: None}} if mark else {}
+                meta |= {"labels": dict(NO_HOURS)} if mark else {}
                 patch = {"spec": {"unschedulable": True if mark else None}, "metadata": meta}
                 await self._patch_node(action.node, patch, FIELD_MANAGER)
             case act.SetTaints():

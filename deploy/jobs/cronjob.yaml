@@ -1,0 +1,31 @@
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: report
+spec:
+  schedule: "0 22 * * *"
+  timeZone: Europe/London
+  concurrencyPolicy: Forbid  # a run that waits for a host gets no second one beside it
+  jobTemplate:
+    spec:
+      backoffLimit: 3
+      podFailurePolicy:
+        rules:
+        - action: Ignore
+          onPodConditions: [{type: DisruptionTarget}]
+        - action: FailJob
+          onExitCodes: {operator: NotIn, values: [137, 143, 255]}
+      template:
+        spec:
+          restartPolicy: Never
+          tolerations:
+          - {key: node.5spot.finos.org/lent, operator: Exists, effect: NoSchedule}
+          nodeSelector:
+            node.5spot.finos.org/lent: "true"
+          containers:
+          - name: main
+            image: busybox:1.37
+            command: [sh, -c, echo your report]
+            resources:
+              requests: {cpu: 100m}
+              limits: {memory: 256Mi}

@@ -1,0 +1,19 @@
+"""docs/borrowers.md shows the files that the live tests apply."""
+
+import re
+
+import pytest
+
+from fivespot.core.names import STAYS
+from tests.cli.running import ROOT
+from tests.docs import sections
+
+
+@pytest.mark.parametrize(("heading", "file"), [("A Job", "job.yaml"), ("A CronJob", "cronjob.yaml")])
+def test_page_shows_the_shipped_file(heading, file):
+    assert sections.blocks("borrowers.md", heading, "yaml") == [(ROOT / "deploy/jobs" / file).read_text()]
+
+
+def test_page_lists_each_step_of_hours():
+    (listed,) = re.findall(r"such labels for (.*?) hours", sections.section("borrowers.md", "Notice"))
+    assert [*map(int, re.findall(r"\d+", listed))] == [*STAYS.values()]

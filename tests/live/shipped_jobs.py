@@ -1,0 +1,56 @@
+"""The Job and the CronJob of deploy/jobs, and the additions that docs/borrowers.md offers for them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import yaml
+
+from tests.cli.running import ROOT
+from tests.docs import sections
+from tests.support.node import images
+
+FOLDER = ROOT / "deploy" / "jobs"
+IMAGE = "busybox:1.37"
+SHIPPED_STEPS = 100
+STEPS = 5
+STEP = (
+    "[ $step != 2 ] || until [ -e $state.go ]; do : >$state.waits; sleep 0.2; done; echo $step >>$state.steps"
+)
+"""One step of the work. The third lasts until the test creates a file."""
+
+
+def shipped(file: str, *changes: tuple[str, str]) -> dict[str, Any]:
+    """Return a manifest of deploy/jobs, with our image, and with these texts replaced."""
+    text = (FOLDER / file).read_text()
+    for old, new in ((IMAGE, images.NAME), *changes):
+        assert text.count(old) == 1, old
+        text = text.replace(old, new)
+    return yaml.safe_load(text)
+
+
+def extended(manifest: dict[str, Any], heading: str) -> dict[str, Any]:
+    """Give the pods of a Job or CronJob the fields that the page has below a heading."""
+    (text,) = sections.blocks("borrowers.md", heading, "yaml")
+    job = manifest["spec"].get("jobTemplate", manifest)
+    job["spec"]["template"]["spec"] |= yaml.safe_load(text)
+    return manifest
+
+
+def short_job(completions: int, parallelism: int, step: str = STEP, steps: int = STEPS) -> dict[str, Any]:
+    """Return the Job with the claim `work`, and with other work."""
+    job = shipped("job.yaml", (f"-lt {SHIPPED_STEPS}", f"-lt {steps}"), ("sleep 1", step))
+    job["spec"] |= {"completions": completions, "parallelism": parallelism}
+    return extended(job, "Keep checkpoints and results")
+
+
+def right_sums(count: int, steps: int = STEPS) -> list[int]:
+    """Return the result of each index of the Job."""
+    return [sum(range(1, steps + 1)) + steps * index for index in range(count)]
+
+
+def has_condition(job: dict[str, Any], condition: str) -> bool:
+    """Return whether a Job is `Complete`, `Failed` or `Suspended`."""
+    return any(
+        (it["type"], it["status"]) == (condition, "True") for it in job["status"].get("conditions", ())
+    )
