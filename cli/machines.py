@@ -3,17 +3,19 @@
 import asyncio
 import sys
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Final, Literal
 
 import attrs
 import click
 
 from fivespot.adapters.options import F, with_options
-from fivespot.cli.options.cluster import cluster_and_user_options
+from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.instants import follow_clock, present
 from fivespot.cli.options.selection import require_one_scope, selection_options
 from fivespot.cli.output import echo_json, output_option
+from fivespot.cli.terminal import progress
 from fivespot.cli.views.words import name_ranges
+from fivespot.core.bodies import name_of
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import counted
@@ -24,6 +26,13 @@ from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
+
+confirm_option: Final = click.option(
+    "--yes",
+    "-y",
+    is_flag=True,
+    help="Needed with several names, -l or --all.  [default: only list these machines]",
+)
 
 
 def change_options(command: F) -> F:
@@ -41,6 +50,7 @@ class MachineResult:
 
     `told` is the error, or else a sentence without its subject, the machine. `note` has no subject either.
     It says what the command replaces or keeps, and is for standard error: scripts read the `message`.
+    `warning`, in the same form, says that another tool will undo the change.
     """
 
     machine: str
@@ -48,6 +58,7 @@ class MachineResult:
     told: str
     details: Mapping[str, Any] = attrs.field(factory=dict)
     note: str = ""
+    warning: str = ""
 
     @property
     def message(self) -> str:
@@ -66,18 +77,36 @@ def require_one_way(selection: Selection, *, everything: bool) -> None:
         )
 
 
-async def chosen_machines(gateway: "Gateway", selection: Selection, *, by_patch: bool = False) -> Fleet:
-    """Read the machines to change; see `read_machines`. Raise ClickException if there are none."""
+async def chosen_machines(
+    gateway: "Gateway", selection: Selection, *, by_patch: bool = False
+) -> tuple[Fleet, dict[str, Mapping[str, Any]]]:
+    """Return the machines to change, and their stored objects by key. Raise ClickException without any."""
     from fivespot.adapters.kube.client.fleet import read_machines  # noqa: PLC0415 - not for --help
 
-    fleet = await read_machines(gateway, selection, by_patch=by_patch)
+    stored: list[Mapping[str, Any]] = []
+    fleet = await read_machines(gateway, selection, by_patch=by_patch, seen=stored.append)
     if not fleet.machines and not fleet.problems:
         scope = selection.scope(gateway.namespace)
         which = f" with the labels {selection.selector}" if selection.selector else ""
         where = f"namespace {scope}; give another with -n, or use -A" if scope else "any namespace"
         raise click.ClickException(f"there is no machine{which} in {where}")
     await follow_clock(gateway)
-    return fleet
+    return fleet, {name_of(body): body for body in stored}
+
+
+async def change_chosen(
+    cluster: ClusterAccess,
+    selection: Selection,
+    doing: str,
+    change: Callable[["Gateway", MachineView, Mapping[str, Any]], Awaitable[MachineResult]],
+    *,
+    by_patch: bool = False,
+) -> list[MachineResult]:
+    """Connect, and call `change` with each chosen machine and its stored object."""
+    async with await cluster.connect(announce=True) as gateway:
+        with progress(doing):
+            fleet, stored = await chosen_machines(gateway, selection, by_patch=by_patch)
+            return await change_each(fleet, lambda one: change(gateway, one, stored[one.metadata.key]))
 
 
 async def change_each(
@@ -102,6 +131,7 @@ def report(outcomes: Sequence[MachineResult], selection: Selection, output: str,
     if output == "json":
         entries = [
             {"machine": one.machine, "result": one.result, "message": one.message, **one.details}
+            | ({"warning": _sentence([one.machine], one.warning)} if one.warning else {})
             for one in outcomes
         ]
         echo_json({"dryRun": dry_run, "machines": entries})
@@ -125,10 +155,12 @@ def report(outcomes: Sequence[MachineResult], selection: Selection, output: str,
 
 
 def echo_notes(outcomes: Sequence[MachineResult]) -> None:
-    """Print what the command replaces or keeps."""
+    """Print what the command replaces or keeps, and what will not last."""
     notes = [attrs.evolve(one, told=one.note) for one in outcomes if one.note]
-    for line in merged_messages(notes) if sys.stderr.isatty() else (one.message for one in notes):
-        click.echo(f"Note: {line}", err=True)
+    warnings = [attrs.evolve(one, told=one.warning) for one in outcomes if one.warning]
+    for level, found in (("Note", notes), ("Warning", warnings)):
+        for line in merged_messages(found) if sys.stderr.isatty() else (one.message for one in found):
+            click.echo(f"{level}: {line}", err=True)
 
 
 def merged_messages(outcomes: Sequence[MachineResult]) -> Iterator[str]:
@@ -142,6 +174,13 @@ def _sentence(machines: Sequence[str], told: str) -> str:
     namespace, names = machines[0].partition("/")[0], [f"sm/{key.partition('/')[2]}" for key in machines]
     who = f"each of {name_ranges(names, len(names))}" if len(names) > 1 else names[0]
     return f"{who} in namespace {namespace} {told}"
+
+
+def exit_if_unconfirmed(outcomes: Sequence[MachineResult]) -> None:
+    """After a dry run for lack of --yes, end the command with status 1 if a machine would change."""
+    if any(one.result == "changed" for one in outcomes):
+        message = "nothing was changed; to end all work on these machines at once, add --yes"
+        raise click.ClickException(message)
 
 
 def exit_if_failed(outcomes: Sequence[MachineResult]) -> None:

@@ -18,7 +18,10 @@ _INTERRUPTED = 130
 
 
 def _table(**helps: str) -> dict[str, Lazy]:
-    return {name: Lazy(f"fivespot.cli.commands.{name}:command", text) for name, text in helps.items()}
+    return {
+        name.replace("_", "-"): Lazy(f"fivespot.cli.commands.{name}:command", text)
+        for name, text in helps.items()
+    }
 
 
 JOBS = {
@@ -42,6 +45,7 @@ JOBS = {
         doctor="Check everything that the controller needs.",
         override="Keep machines in the cluster, or out of it, for a while.",
         reclaim="Take machines out at once, or release them.",
+        kill_switch="Give hosts back at once, and keep them out.",
     ),
     "Install, run and remove 5-Spot": _table(
         manifests="Print the installation, as YAML.",

@@ -2,7 +2,7 @@
 
 import asyncio
 import functools
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, Final
 
@@ -32,8 +32,9 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.want.override import Override
 from fivespot.core.errors import FivespotError
 from fivespot.core.instant import format_instant
-from fivespot.core.names import OVERRIDE_FIELD_MANAGER
+from fivespot.core.tools.appliers import applied_by_flux, needs_ownership, undo_warning
 from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.keeping_out import lasting_way_out, override_change
 from fivespot.core.tools.machine_changes import current_override, override_patch, shortens_off
 from fivespot.core.tools.selection import Selection
 from fivespot.core.typed_time import TypedTime
@@ -112,23 +113,37 @@ def command(
     require_one_way(selection, everything=everything)
     many = len(selection.names) != 1
 
-    async def run() -> tuple[Fleet, list[MachineResult]]:
+    async def run() -> tuple[Fleet, Mapping[str, Any], list[MachineResult]]:
         async with await cluster.connect(announce=True) as gateway:
             with progress("reading machines"):
-                fleet = await chosen_machines(gateway, selection, by_patch=not dry_run)
+                fleet, stored = await chosen_machines(gateway, selection, by_patch=not dry_run)
                 end = await _end(gateway, fleet, until) if until is not None else None
             override = None if clear else Override(active=state == "on", until=end)
             with progress("overriding machines"):
-                return fleet, await change_each(
-                    fleet, lambda one: replace_override(gateway, one, override, dry_run=dry_run, many=many)
+                return (
+                    fleet,
+                    stored,
+                    await change_each(
+                        fleet,
+                        lambda one: replace_override(
+                            gateway,
+                            one,
+                            override,
+                            stored=stored[one.metadata.key],
+                            dry_run=dry_run,
+                            many=many,
+                        ),
+                    ),
                 )
 
-    fleet, outcomes = asyncio.run(run())
+    fleet, stored, outcomes = asyncio.run(run())
     if dry_run and output == "text" and not many and outcomes[0].result != "failed":
         from fivespot.cli.deprecated.override import echo_patch  # noqa: PLC0415 - not for --help
 
         echo_patch(fleet.machines[0].view, outcomes[0].details["patch"])
         click.echo(outcomes[0].message, err=True)
+        if applied_by_flux(stored[outcomes[0].machine]):
+            click.echo("Note: give kubectl --field-manager=5spot, or Flux will undo this patch", err=True)
         echo_notes(outcomes)
     else:
         report(outcomes, selection, output, dry_run=dry_run)
@@ -156,12 +171,14 @@ async def replace_override(
     machine: MachineView,
     override: Override | None,
     *,
+    stored: Mapping[str, Any] | None = None,
     dry_run: bool = False,
     many: bool = False,
 ) -> MachineResult:
     """Replace the override of a machine, also one of the first release. None removes it.
 
-    If the machine is one of `many`, it keeps an `off` that lasts longer than the new `off`.
+    If the machine is one of `many`, it keeps an `off` that lasts longer than the new `off`. `stored` is its
+    object, which shows whether another tool will undo the change.
 
     Raises:
         FivespotError: a request failed, or the override cannot be removed.
@@ -183,16 +200,18 @@ async def replace_override(
             raise FivespotError(f"nothing was changed: {undo.problem}")
         click.echo(f"Warning: {undo.problem}", err=True)
     patch, changes = override_patch(machine, override, undo.schedule)
+    key, change, stored = machine.metadata.key, override_change(override), stored or {}
+    changes |= needs_ownership(stored, change)
     if dry_run:
         for kind, meta in undo.deletions:
             click.echo(f"would delete {kind.name}/{meta.name}", err=True)
     else:
-        await patch_machine(gateway, machine, patch, OVERRIDE_FIELD_MANAGER)
+        await patch_machine(gateway, machine, stored, change, patch)
         await deprecated.delete_schedules(gateway, undo)
     told = _told(machine, override, undo.schedule or machine.intent.schedule, dry_run=dry_run)
-    return MachineResult(
-        machine.metadata.key, "changed" if changes else "unchanged", told, {"patch": patch}, note
-    )
+    meanwhile = lasting_way_out(stored, "NAME" if many else key) if override and not override.active else ""
+    warning = undo_warning(stored, change, meanwhile)
+    return MachineResult(key, "changed" if changes else "unchanged", told, {"patch": patch}, note, warning)
 
 
 def _told(

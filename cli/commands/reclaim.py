@@ -2,17 +2,22 @@
 
 import asyncio
 import contextlib
-from typing import TYPE_CHECKING
+import functools
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
 
 import attrs
 import click
 
 from fivespot.cli.machines import (
     MachineResult,
+    change_chosen,
     change_each,
     change_options,
     chosen_machines,
+    confirm_option,
     exit_if_failed,
+    exit_if_unconfirmed,
     owner_first,
     report,
     require_one_way,
@@ -40,6 +45,7 @@ from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_FIELD_MANAGER, RECLAIM_RELEASE
 from fivespot.core.protocol.marks import node_patch
 from fivespot.core.text import listed, one_line
+from fivespot.core.tools.appliers import annotation_change, undo_warning
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.machine_changes import (
     current_override,
@@ -68,12 +74,7 @@ def command() -> None:
     show_default=True,
     help="Reason that the status of the machine and its Events show.",
 )
-@click.option(
-    "--yes",
-    "-y",
-    is_flag=True,
-    help="Needed with several names, -l or --all.  [default: only list these machines]",
-)
+@confirm_option
 @change_options
 @click.option(
     "--child-kubeconfig",
@@ -132,13 +133,13 @@ def request(
                 return await _request(gateway, machine, reason, many=many, dry_run=dry_run or unconfirmed)
 
             with progress("requesting machines back"):
-                return await change_each(await chosen_machines(management, selection), ask)
+                fleet, _ = await chosen_machines(management, selection)
+                return await change_each(fleet, ask)
 
     outcomes = asyncio.run(run())
     report(outcomes, selection, output, dry_run=dry_run or unconfirmed)
-    if unconfirmed and any(one.result == "changed" for one in outcomes):
-        message = "nothing was changed; to end all work on these machines at once, add --yes"
-        raise click.ClickException(message)
+    if unconfirmed:
+        exit_if_unconfirmed(outcomes)
     exit_if_failed(outcomes)
 
 
@@ -192,19 +193,15 @@ def release(
     If the program that caused the reclaim still runs, the machine leaves the cluster again.
     """  # noqa: D301 - click keeps the lines after a backspace
     require_one_way(selection, everything=everything)
-
-    async def run() -> list[MachineResult]:
-        async with await cluster.connect(announce=True) as gateway:
-            with progress("releasing machines"):
-                fleet = await chosen_machines(gateway, selection)
-                return await change_each(fleet, lambda one: _release(gateway, one, dry_run=dry_run))
-
-    outcomes = asyncio.run(run())
+    change = functools.partial(_release, dry_run=dry_run)
+    outcomes = asyncio.run(change_chosen(cluster, selection, "releasing machines", change))
     report(outcomes, selection, output, dry_run=dry_run)
     exit_if_failed(outcomes)
 
 
-async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -> MachineResult:
+async def _release(
+    gateway: "Gateway", machine: MachineView, stored: Mapping[str, Any], *, dry_run: bool
+) -> MachineResult:
     from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
 
     key, out = machine.metadata.key, reclaimed(machine)
@@ -212,13 +209,14 @@ async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -
         kept = stored_need(machine, present()).keeping
         waits = owner_first(machine) * bool(returns_by_itself(machine) or kept)
         return MachineResult(key, "unchanged", f"has no reclaim: nothing to release{waits}")
+    change = annotation_change(RECLAIM_RELEASE, out.release, RECLAIM_FIELD_MANAGER)
+    warning = undo_warning(stored, change)
     if dry_run:
         told = (
             f"would be released from its reclaim: {out.reason}{owner_first(machine) * bool(out.kept_until)}"
         )
-        return MachineResult(key, "changed", told)
-    patch = {"metadata": {"annotations": {RECLAIM_RELEASE: out.release}}}
-    machine = await patch_machine(gateway, machine, patch, RECLAIM_FIELD_MANAGER)
+        return MachineResult(key, "changed", told, warning=warning)
+    machine = await patch_machine(gateway, machine, stored, change)
     if out.leaving:
         leaving = worded(machine, "leaving its cluster", "closing its Node")
         told = f"is still {leaving}; the release takes effect after that"
@@ -226,7 +224,7 @@ async def _release(gateway: "Gateway", machine: MachineView, *, dry_run: bool) -
         joins = worded(machine, "it joins its cluster", "its Node opens")
         told = f"is released: {joins} when its schedule is active{stronger_rule(machine)}"
     told += owner_first(machine)
-    return MachineResult(key, "changed", told, note=f"was reclaimed: {out.reason}")
+    return MachineResult(key, "changed", told, note=f"was reclaimed: {out.reason}", warning=warning)
 
 
 @command.command("status", short_help="List the reclaimed machines.")

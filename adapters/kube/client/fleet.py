@@ -4,8 +4,8 @@ The cluster has accepted these objects, so a machine or provider with an invalid
 """
 
 import asyncio
-from collections.abc import Iterable
-from typing import Final
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, Final
 
 import attrs
 
@@ -14,11 +14,14 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.kinds import COMPOSITE, SCHEDULED_MACHINE, Kind, scheduled_machine
+from fivespot.core.api.merge_patch import merged
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
+from fivespot.core.decision.reading.fields import part
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import PROVIDER_GROUP
 from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.tools.appliers import FieldChange, evidence_annotation, needs_ownership
 from fivespot.core.tools.fleet import Fleet, Machine, Problem, Provider, object_label
 from fivespot.core.tools.selection import Selection, UnknownMachine, one_called
 from fivespot.core.tools.simulation.schedules import answering
@@ -44,11 +47,17 @@ async def read_fleet(
 
 
 async def read_machines(
-    gateway: Gateway, selection: Selection, allowed: AllowedGroups = DEFAULT_GROUPS, *, by_patch: bool = False
+    gateway: Gateway,
+    selection: Selection,
+    allowed: AllowedGroups = DEFAULT_GROUPS,
+    *,
+    by_patch: bool = False,
+    seen: Callable[[Object], None] | None = None,
 ) -> Fleet:
     """Return the selected machines, without providers. `problems` has those with bad metadata or status.
 
     `by_patch` reads named machines with an empty patch, for users whose only permission is to patch them.
+    `seen` is called with each object that was read.
 
     Raises:
         UnknownMachine: a named machine does not exist, or several namespaces have one of that name.
@@ -56,10 +65,10 @@ async def read_machines(
     """
     keys = selection.full_names(gateway.namespace)
     if keys and all("/" in key for key in keys):
-        fleet = _machines([await _get(gateway, key, by_patch=by_patch) for key in keys], allowed)
+        fleet = _machines([await _get(gateway, key, by_patch=by_patch) for key in keys], allowed, seen)
         return Selection(selector=selection.selector).of(fleet)
     listed = await gateway.list(MACHINES, selection.scope(gateway.namespace), selection.selector)
-    fleet = _machines(listed.each(), allowed)
+    fleet = _machines(listed.each(), allowed, seen)
     named = {machine.key: machine for machine in (one_called(fleet, key) for key in keys)}
     return Fleet(machines=tuple(named.values())) if keys else fleet
 
@@ -95,12 +104,27 @@ async def with_providers(gateway: Gateway, fleet: Fleet, namespaces: Iterable[st
 
 
 async def patch_machine(
-    gateway: Gateway, machine: MachineView, patch: Object, field_manager: str
+    gateway: Gateway,
+    machine: MachineView,
+    stored: Mapping[str, Any],
+    change: FieldChange,
+    patch: Object | None = None,
 ) -> MachineView:
-    """Send a merge patch, and return the machine after it."""
-    meta = machine.metadata
+    """Change a field so that Flux does not remove it, and return the machine after that.
+
+    `stored` is the object as it was read. `patch` is a merge patch that has the change, and may have more.
+    """
+    meta, patch = machine.metadata, patch or change.patch
+    if needs_ownership(stored, change):
+        named = {"metadata": {"namespace": meta.namespace, "name": meta.name, "uid": meta.uid}}
+        await gateway.own_fields(MACHINES, merged(change.patch, named), change.manager)
+    if evidence := evidence_annotation(stored, change):
+        patch = {
+            **patch,
+            "metadata": {"annotations": {**part(part(patch, "metadata"), "annotations"), **evidence}},
+        }
     return read_machine(
-        await gateway.merge_patch(MACHINES, meta.namespace, meta.name, patch, field_manager=field_manager)
+        await gateway.merge_patch(MACHINES, meta.namespace, meta.name, patch, field_manager=change.manager)
     )
 
 
@@ -117,9 +141,13 @@ async def _get(gateway: Gateway, key: str, *, by_patch: bool) -> Object:
         raise UnknownMachine(message) from error
 
 
-def _machines(documents: Iterable[Object], allowed: AllowedGroups) -> Fleet:
+def _machines(
+    documents: Iterable[Object], allowed: AllowedGroups, seen: Callable[[Object], None] | None = None
+) -> Fleet:
     machines, problems = [], []
     for body in documents:
+        if seen is not None:
+            seen(body)
         try:
             machines.append(Machine(view=read_machine(body, kind=scheduled_machine(allowed))))
         except InvalidSpec as error:

@@ -141,11 +141,11 @@ def decode_page(body: bytes, resource: Resource) -> Page:
 
 
 def _slim(body: Object) -> Object:
-    """Remove managedFields, which are half of an object's size. Keep what decisions need."""
+    """Remove managedFields, which are half of an object's size. Keep what decisions and commands need."""
     metadata = body.get("metadata")
     if isinstance(metadata, dict) and "managedFields" in metadata and not has_request(metadata):
-        if body.get("kind") == MACHINE_KIND and (times := edits(metadata)):
-            metadata["managedFields"] = [{"time": entry.get("time")} for entry in times]
+        if body.get("kind") == MACHINE_KIND and (of_users := edits(metadata)):
+            metadata["managedFields"] = of_users
         elif body.get("kind", "Pod") == "Pod" and is_placed(metadata):  # the items of a list have no kind
             metadata["managedFields"] = [{"fieldsV1": {"f:spec": {"f:nodeName": {}}}}]
         else:

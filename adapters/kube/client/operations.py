@@ -230,6 +230,15 @@ class Operations:
         target, query = (resource, namespace, name, subresource), {"fieldManager": field_manager}
         return await self._patch(target, query, body, "application/merge-patch+json")
 
+    async def own_fields(self, resource: Resource, body: Mapping[str, Any], field_manager: str) -> Object:
+        """Send a server-side apply with force. Unlike a patch, it also owns unchanged fields.
+
+        The body names the object. With its uid, a deleted object is not created again.
+        """
+        target = (resource, body["metadata"]["namespace"], body["metadata"]["name"], None)
+        query = {"fieldManager": field_manager, "force": "true"}
+        return await self._patch(target, query, _typed(resource, body), "application/apply-patch+yaml")
+
     async def dry_run_patch(
         self,
         resource: Resource,

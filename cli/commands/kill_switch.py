@@ -1,0 +1,106 @@
+"""`5spot kill-switch`: give hosts back at once, and keep them out."""
+
+import asyncio
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+import attrs
+import click
+
+from fivespot.cli.machines import (
+    MachineResult,
+    change_chosen,
+    change_options,
+    confirm_option,
+    exit_if_failed,
+    exit_if_unconfirmed,
+    owner_first,
+    report,
+    require_one_way,
+    stronger_rule,
+    worded,
+)
+from fivespot.cli.options.cluster import ClusterAccess
+from fivespot.cli.options.instants import present
+from fivespot.cli.options.selection import machines_argument
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.reconcile.hosts import killed_by
+from fivespot.core.tools.appliers import needs_ownership, undo_warning
+from fivespot.core.tools.keeping_out import kill_switch_change, lasting_way_out, why_node_stays_open
+from fivespot.core.tools.machine_changes import current_override
+from fivespot.core.tools.selection import Selection
+
+if TYPE_CHECKING:
+    from fivespot.adapters.kube.client.gateway import Gateway
+
+
+@click.command("kill-switch")
+@machines_argument
+@click.option("--clear", is_flag=True, help="Turn the kill switch off. This needs no --yes.  [default: no]")
+@confirm_option
+@change_options
+def command(
+    selection: Selection,
+    everything: bool,
+    clear: bool,
+    yes: bool,
+    dry_run: bool,
+    output: str,
+    cluster: ClusterAccess,
+) -> None:
+    """Give hosts back at once, without a drain, and keep them out until --clear.
+
+    \b
+      5spot kill-switch desk-7
+      5spot kill-switch -l floor=2 -A --yes
+      5spot kill-switch --all -n floor-2 --clear
+
+    MACHINE is desk-7, sm/desk-7 or NAMESPACE/desk-7. The command sets spec.killSwitch on each machine. The
+    controller then deletes the pods without their grace period, and ignores PodDisruptionBudgets.
+
+    The change outlasts Flux, unless the machine's manifest has killSwitch. The command then warns you.
+    """  # noqa: D301 - click keeps the lines after a backspace
+    require_one_way(selection, everything=everything)
+    many = len(selection.names) != 1
+    unconfirmed = many and not (yes or clear or dry_run)
+    dry_run |= unconfirmed
+    change = kill_switch_change(on=not clear)
+
+    async def switch(gateway: "Gateway", machine: MachineView, stored: Mapping[str, Any]) -> MachineResult:
+        from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
+
+        if not dry_run:
+            await patch_machine(gateway, machine, stored, change)
+        key, state = machine.metadata.key, _off(machine) if clear else _on(machine)
+        changes = machine.intent.kill_switch != change.value or needs_ownership(stored, change)
+        meanwhile = "" if clear else lasting_way_out(stored, "NAME" if many else key)
+        return MachineResult(
+            key,
+            "changed" if changes else "unchanged",
+            f"{'would have' if dry_run else 'has'} its kill switch {state}",
+            warning=undo_warning(stored, change, meanwhile),
+        )
+
+    outcomes = asyncio.run(
+        change_chosen(cluster, selection, "setting kill switches", switch, by_patch=not dry_run)
+    )
+    report(outcomes, selection, output, dry_run=dry_run)
+    if unconfirmed:
+        exit_if_unconfirmed(outcomes)
+    exit_if_failed(outcomes)
+
+
+def _on(machine: MachineView) -> str:
+    if why := why_node_stays_open(machine):
+        return f"on, but the controller cannot close its Node: {why}"
+    out = worded(machine, "out of the cluster", "closed")
+    return f"on: its pods end at once, and it stays {out} until --clear"
+
+
+def _off(machine: MachineView) -> str:
+    if killed_by(machine):
+        return "off, but that of another machine with the same host is on"
+    after = attrs.evolve(machine, intent=attrs.evolve(machine.intent, kill_switch=False))
+    override = current_override(machine, present())
+    decider = f"override '{override}'" if override else "schedule"
+    return f"off: its {decider} decides{stronger_rule(after)}{owner_first(after)}"

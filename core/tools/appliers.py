@@ -1,0 +1,174 @@
+"""Whether a tool that applies manifests, such as Flux, will undo a command's change of a machine (ADR/0026).
+
+A machine is the stored object here, with its `managedFields`. We cannot read its manifest, but each apply
+leaves evidence of it. Owning a field by an update is none: the creator of an object also owns its defaults.
+"""
+
+import json
+from collections.abc import Mapping
+from typing import Any, Final, NamedTuple
+
+from fivespot.core.bodies import value_at
+from fivespot.core.decision.reading.fields import part, text_of
+from fivespot.core.decision.reading.managed_fields import edits
+from fivespot.core.names import MACHINE_GROUP
+from fivespot.core.tools.views.apply_patch import last_applied
+
+REPLACED_VALUES: Final = f"{MACHINE_GROUP}/replaced-values"
+"""Annotation on a ScheduledMachine: the values of a server-side apply that our commands have replaced."""
+
+_FLUX: Final = "kustomize-controller"
+_ARGO_CD: Final = "argocd-controller"
+_TOOLS: Final = {
+    _FLUX: "Flux",
+    "helm-controller": "Flux",
+    _ARGO_CD: "Argo CD",
+    "helm": "Helm",
+    "kubectl": "kubectl apply",
+}
+_REMOVED_BY_FLUX: Final = ("kubectl", "before-first-apply")
+"""Flux removes the fields of each manager whose name begins like this."""
+_SKIPPED_BY_FLUX: Final = (("reconcile", "disabled"), ("ssa", "ignore"), ("ssa", "ifnotpresent"))
+
+
+class FieldChange(NamedTuple):
+    """A new value for one field of a machine, and our field manager for it. None removes the field."""
+
+    path: tuple[str, ...]
+    value: object
+    manager: str
+
+    @property
+    def field(self) -> str:
+        """The name of the field, for messages."""
+        return ".".join(self.path).removeprefix("metadata.annotations.")
+
+    @property
+    def patch(self) -> Any:
+        """The merge patch."""
+        patch = self.value
+        for key in reversed(self.path):
+            patch = {key: patch}
+        return patch
+
+
+def annotation_change(key: str, value: str | None, manager: str) -> FieldChange:
+    """Return the change that sets or removes an annotation."""
+    return FieldChange(("metadata", "annotations", key), value, manager)
+
+
+def undone_by(machine: Mapping[str, Any], change: FieldChange) -> dict[str, object]:
+    """Return each tool whose last manifest had another value for the field, with that value."""
+    values = {manager: it["value"] for manager, it in _applied(machine, change).items()}
+    if (value := value_at(last_applied(machine), *change.path)) is not None:
+        by_argo = any(entry.get("manager") == _ARGO_CD for entry in edits(part(machine, "metadata")))
+        values.setdefault(_ARGO_CD if by_argo else "kubectl", value)
+    if _is_skipped_by_flux(machine):
+        values.pop(_FLUX, None)
+    return {
+        _TOOLS.get(manager, f"the field manager {manager}"): value
+        for manager, value in values.items()
+        if value != change.value
+    }
+
+
+def undo_warning(machine: Mapping[str, Any], change: FieldChange, meanwhile: str = "") -> str:
+    """Return who will undo the change and what would last, without the sentence's subject; else empty."""
+    if not (tools := undone_by(machine, change)):
+        unknown = (
+            f"has {change.field} from an edit with kubectl, which hides whether its manifest has the field. "
+            "If it has, remove that line, or the next apply may undo this change"
+        )
+        return unknown if _hides_manifest(machine, change) else ""
+    manifests = " and ".join(
+        f"`{change.field}: {json.dumps(value)}` in the last manifest from {tool}"
+        for tool, value in tools.items()
+    )
+    return (
+        f"has {manifests}. The next apply of that manifest will undo this change, or fail with a conflict. "
+        f"To make the change last, remove that line from the manifest{meanwhile and f'. {meanwhile}'}"
+    )
+
+
+def evidence_annotation(machine: Mapping[str, Any], change: FieldChange) -> dict[str, str | None]:
+    """Return the annotation with the applied values that the change replaces; empty if it is up to date.
+
+    The change takes the field from their managers, so the next command could not warn without the record.
+    """
+    before, differs = _records(machine), value_at(machine, *change.path) != change.value
+    found = _applied(machine, change) if differs else _recorded(machine, change)
+    after = {field: record for field, record in {**before, change.field: found}.items() if record}
+    return {} if after == before else {REPLACED_VALUES: json.dumps(after) if after else None}
+
+
+def applied_by_flux(machine: Mapping[str, Any]) -> bool:
+    """Whether a Kustomization of Flux has applied the machine."""
+    return _FLUX in _appliers(machine)
+
+
+def needs_ownership(machine: Mapping[str, Any], change: FieldChange) -> bool:
+    """Whether the field has the value already, but Flux would remove it. A patch would not make it ours."""
+    owners = [text_of(it, "manager") for it in edits(part(machine, "metadata")) if _owns(it, change)]
+    return (
+        applied_by_flux(machine)
+        and value_at(machine, *change.path) == change.value
+        and bool(owners)
+        and all(owner.startswith(_REMOVED_BY_FLUX) for owner in owners)
+    )
+
+
+def _hides_manifest(machine: Mapping[str, Any], change: FieldChange) -> bool:
+    """Whether an edit by hand has taken the field, so that nothing shows if an applied manifest has it."""
+    edited = any(
+        _owns(entry, change) and entry.get("manager") in ("kubectl-patch", "kubectl-edit", "kubectl-annotate")
+        for entry in edits(part(machine, "metadata"))
+    )
+    return edited and bool(_appliers(machine)) and not _applied(machine, change)
+
+
+def _owns(entry: Mapping[str, Any], change: FieldChange) -> bool:
+    return value_at(entry, "fieldsV1", *(f"f:{key}" for key in change.path)) is not None
+
+
+def _appliers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
+    """Return the entry of each manager that uses server-side apply, except ours."""
+    return {
+        text_of(entry, "manager"): entry
+        for entry in edits(part(machine, "metadata"))
+        if entry.get("operation") == "Apply" and not text_of(entry, "manager").startswith("5spot-")
+    }
+
+
+def _applied(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapping[str, Any]]:
+    """Return `value` and `time` for each manager whose last server-side apply had the field."""
+    return _recorded(machine, change) | {
+        manager: {"value": value_at(machine, *change.path), "time": entry.get("time")}
+        for manager, entry in _appliers(machine).items()
+        if _owns(entry, change)
+    }
+
+
+def _recorded(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapping[str, Any]]:
+    """Return the records of the field whose managers have not applied since."""
+    records = part(_records(machine), change.field)
+    return {
+        manager: record
+        for manager, entry in _appliers(machine).items()
+        if "value" in (record := part(records, manager)) and record.get("time") == entry.get("time")
+    }
+
+
+def _records(machine: Mapping[str, Any]) -> Mapping[str, Any]:
+    try:
+        found = json.loads(value_at(machine, "metadata", "annotations", REPLACED_VALUES))
+    except (TypeError, ValueError, RecursionError):
+        return {}
+    return found if isinstance(found, Mapping) else {}
+
+
+def _is_skipped_by_flux(machine: Mapping[str, Any]) -> bool:
+    return any(
+        text_of(part(part(machine, "metadata"), place), f"kustomize.toolkit.fluxcd.io/{key}").lower() == value
+        for place in ("labels", "annotations")
+        for key, value in _SKIPPED_BY_FLUX
+    )

@@ -1,0 +1,46 @@
+"""The two fields by which a command keeps a host out. If a manifest undoes one, the other may still last."""
+
+from collections.abc import Mapping
+from typing import Any, Final
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.plain_node.consent import LEFT_ALONE
+from fivespot.core.decision.want.override import Override
+from fivespot.core.names import OVERRIDE, OVERRIDE_FIELD_MANAGER
+from fivespot.core.tools.appliers import FieldChange, annotation_change, undone_by
+
+KILL_SWITCH_FIELD_MANAGER: Final = "5spot-kill-switch"
+
+
+def kill_switch_change(*, on: bool) -> FieldChange:
+    """Return the change that turns the kill switch on or off."""
+    return FieldChange(("spec", "killSwitch"), on, KILL_SWITCH_FIELD_MANAGER)
+
+
+def override_change(override: Override | None) -> FieldChange:
+    """Return the change that sets the override. None removes it."""
+    return annotation_change(OVERRIDE, str(override) if override else None, OVERRIDE_FIELD_MANAGER)
+
+
+def lasting_way_out(machine: Mapping[str, Any], name: str) -> str:
+    """Return a sentence with the mildest command that no manifest of the stored machine undoes, or ""."""
+    ways = {
+        f"`5spot override {name} off` keeps the host out": override_change(Override(active=False)),
+        f"`5spot kill-switch {name}` keeps the host out, without a drain": kill_switch_change(on=True),
+    }
+    return next((f"Until then, {way}" for way, change in ways.items() if not undone_by(machine, change)), "")
+
+
+def why_node_stays_open(machine: MachineView) -> str:
+    """Return why the controller cannot close a plain Node, by the status; empty if it names no cause."""
+    ready, reachable = (
+        condition(machine.status.conditions, each)
+        for each in (reasons.READY, reasons.CHILD_CLUSTER_REACHABLE)
+    )
+    if not machine.intent.node_name:
+        return ""
+    if ready is not None and ready.reason in LEFT_ALONE:
+        return ready.message
+    return reachable.message if reachable is not None and reachable.status == "False" else ""

@@ -1,0 +1,73 @@
+"""`5spot kill-switch`, and the warning that it shares with `override` and `reclaim release`."""
+
+import json
+
+import pytest
+
+from fivespot.adapters.kube.client.fleet import MACHINES
+from fivespot.core.names import OVERRIDE, RECLAIM_RELEASE
+from fivespot.core.tools.views.apply_patch import with_last_applied
+from tests.cli.floors import HELD, Floors, on_floors
+from tests.cli.running import one_line
+from tests.support import builders
+
+
+def killed(floors: Floors) -> set[str]:
+    stored = floors.server.world.store.items(MACHINES.label)
+    return {"/".join(key) for key, body in stored if body["spec"].get("killSwitch")}
+
+
+@on_floors
+def test_kill_switch_for_many_needs_yes_but_clear_not(floors: Floors) -> None:
+    for flag, status in (("", 1), ("--dry-run --yes", 0)):
+        done = floors.run(f"kill-switch -n tokyo -l row=a {flag}")
+        assert (done.status, done.out.count("would have"), len(floors.server.writes)) == (status, 2, 0)
+    assert floors.run("kill-switch -n tokyo -l row=a --yes").status == 0
+    assert killed(floors) == {"tokyo/desk-1", "tokyo/desk-2"}
+    done = floors.run("kill-switch --all -A --clear").without_contexts()
+    assert (done.err, killed(floors)) == ("6 machines: 2 changed, 4 with nothing to do, 0 failed\n", set())
+    assert done.out.endswith("has its kill switch off: its schedule decides\n")
+
+
+@pytest.mark.quick(0)
+@on_floors
+def test_kill_switch_needs_only_the_verb_patch(floors: Floors) -> None:
+    for verb, status, after in (("get", 1, set()), ("patch", 0, {"tokyo/desk-1"})):
+        floors.server.authorizer = lambda _, asked, verb=verb: asked.verb == verb
+        assert (floors.run("kill-switch tokyo/desk-1").status, killed(floors)) == (status, after)
+
+
+@pytest.mark.quick(0)
+@on_floors
+def test_clear_names_what_still_keeps_the_host_out(floors: Floors) -> None:
+    floors.run("override tokyo/desk-1 off")
+    floors.run("kill-switch --all -n tokyo --yes")
+    said = floors.run("kill-switch --all -n tokyo --clear").out
+    assert one_line(said, "desk-1", "its override 'off' decides")
+    assert "desk-3" in one_line(said, "Another rule keeps it out")
+
+
+@pytest.mark.quick(0)
+@on_floors
+def test_node_out_of_reach_is_not_called_closed(floors: Floors) -> None:
+    for name, kind, reason in (
+        ("a", "Ready", "NoConsent"),
+        ("b", "ChildClusterReachable", "KubeconfigMissing"),
+    ):
+        spec = {"node": {"name": name}, "schedule": builders.reference()}
+        found = {"type": kind, "status": "False", "reason": reason, "message": "the cause"}
+        status = {"conditions": [found | {"lastTransitionTime": "2026-03-02T06:30:00Z"}]}
+        floors.add("tokyo", builders.scheduled_machine(name) | {"spec": spec}, status)
+        assert floors.run(f"kill-switch tokyo/{name}").out.endswith("cannot close its Node: the cause\n")
+
+
+@pytest.mark.quick(0)
+@on_floors
+def test_each_command_warns_of_a_manifest_with_its_field(floors: Floors) -> None:
+    machine = builders.scheduled_machine("git", killSwitch=False, reclaim={})
+    machine["metadata"]["annotations"] = {OVERRIDE: "on", RECLAIM_RELEASE: "2026-01-01T00:00:00Z"}
+    floors.add("tokyo", with_last_applied(machine), HELD)
+    for line in ("reclaim release git", "override git off", "override git --clear", "kill-switch git"):
+        warning = one_line(floors.run(f"{line} -n tokyo --dry-run").err, "from kubectl apply", "will undo")
+        done = floors.run(f"{line} -n tokyo -o json")
+        assert (done.status, f"Warning: {json.loads(done.out)['machines'][0]['warning']}") == (0, warning)
