@@ -190,7 +190,9 @@ def table(control_plane: ControlPlane, kind: Kind, name: str, *flags: str) -> di
 
 
 def test_kubectl_shows_a_machine(control_plane: ControlPlane, server: Server, machine: Manifest) -> None:
-    assert server.merge_status(machine, FULL_STATUS).accepted
+    (ready,) = FULL_STATUS["conditions"]
+    conditions = [ready, {**ready, "type": "AsWanted", "status": "Unknown"}]
+    assert server.merge_status(machine, {**FULL_STATUS, "conditions": conditions}).accepted
     row = table(control_plane, KINDS[0], machine["metadata"]["name"])
     age = row.pop("AGE")
     assert age.endswith("s")
@@ -204,8 +206,10 @@ def test_kubectl_shows_a_machine(control_plane: ControlPlane, server: Server, ma
         "REASON": "Provider",
         "NEXT": INSTANT,
         "KILLSWITCH": "false",
+        "ASWANTED": "Unknown",
     }
     wide = table(control_plane, KINDS[0], row["NAME"], "-o", "wide")
+    assert list(wide)[8:] == ["KILLSWITCH", "AGE", "SCHEDULENAME", "NODE", "ASWANTED"]
     assert wide["SCHEDULENAME"] == machine["spec"]["schedule"]["name"]
     assert wide["NODE"] == FULL_STATUS["nodeRef"]["name"]
 

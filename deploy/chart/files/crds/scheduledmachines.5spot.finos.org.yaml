@@ -64,6 +64,9 @@ spec:
       type: string
       jsonPath: .status.nodeRef.name
       priority: 1
+    - name: AsWanted
+      type: string
+      jsonPath: .status.conditions[?(@.type=="AsWanted")].status
     schema:
       openAPIV3Schema:
         description: A physical machine that joins a cluster while its schedule is active, and leaves it afterwards.
