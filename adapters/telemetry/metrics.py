@@ -12,10 +12,11 @@ from prometheus_client.core import GaugeMetricFamily
 from prometheus_client.metrics_core import Metric
 from prometheus_client.registry import Collector
 
+from fivespot.adapters.telemetry import label_values
+from fivespot.adapters.telemetry.label_values import start_at_zero
 from fivespot.core.api.machine_status import SpotScheduleStatus
 from fivespot.core.decision.actions import Cause
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.status.metrics import DRAINED, TIMED_OUT, ReclaimTimes, Tally
 
 PREFIX = "fivespot"
@@ -100,9 +101,8 @@ class Metrics:
             "pod_evictions", "Requests to evict a pod: evicted, blocked, failed.", "result"
         )
         self._ended = self.counter("pods_ended", "Pods that 5-Spot has evicted or deleted.", "cause")
-        for cause in Cause:
-            self._ended.labels(cause.value)  # a counter that begins at 1 has no rate
         self._cleanups = self.counter("finalizer_cleanup_timeouts", "Removals that became overdue.")
+        self._all_reclaims = self.counter("reclaims", "Reclaims of all machines.", "namespace", "rapid")
         self._reclaims = self.counter("emergency_reclaims", "Reclaims that began.", "namespace", "name")
         self._rapid = self.counter(
             "rapid_re_reclaims",
@@ -165,18 +165,33 @@ class Metrics:
         self.watch_state(
             State("queue_depth", "Number of keys that wait for a worker.", ("queue",), self._depths),
         )
-        for phase in Phase:
-            for result in (OK, ERROR, OUTDATED):
-                self._passes.labels(phase.value, result)
-        for result in (DRAINED, TIMED_OUT):
-            self._drains.labels(result)
-            self._emergency_drains.labels(result)
-        for result in (EVICTED, BLOCKED, FAILED):
-            self._evictions.labels(result)
-        for result in (CONNECTED, FAILED):
-            self._children.labels(result)
-        for result in (ANSWERED, FAILED):
-            self._queries.labels(result)
+        self._expected: set[tuple[str, str]] = set()
+        start_at_zero(self._requests, label_values.VERBS, label_values.CODES)
+        start_at_zero(self._passes, label_values.PHASES, (OK, ERROR, OUTDATED))
+        start_at_zero(self._seconds, label_values.PHASES)
+        start_at_zero(self._errors, label_values.ERROR_TYPES)
+        start_at_zero(self._drains, (DRAINED, TIMED_OUT))
+        start_at_zero(self._emergency_drains, (DRAINED, TIMED_OUT))
+        start_at_zero(self._evictions, (EVICTED, BLOCKED, FAILED))
+        start_at_zero(self._ended, (cause.value for cause in Cause))
+        start_at_zero(self._children, (CONNECTED, FAILED))
+        start_at_zero(self._child_errors, label_values.KUBECONFIG_ERRORS)
+        start_at_zero(self._queries, (ANSWERED, FAILED))
+
+    def expect_machine(self, machine: MachineView) -> None:
+        """Start the counters of a machine's namespace and kind of schedule, also in a standby."""
+        namespace, kind = scope = _scope(machine)
+        if scope not in self._expected:
+            self._expected.add(scope)
+            start_at_zero(self._all_reclaims, [namespace], ("true", "false"))
+            start_at_zero(self._resolutions, [namespace], [kind], (RESOLVED, UNRESOLVED))
+            start_at_zero(self._unresolved, [namespace], [kind], label_values.SCHEDULE_ERRORS)
+            start_at_zero(self._transitions, [namespace], [kind])
+            start_at_zero(self._unsteady, [namespace], [kind])
+
+    def expect_watch(self, kind: str) -> None:
+        """Start the counters of a kind's watch streams."""
+        start_at_zero(self._restarts, [kind], label_values.WATCH_ENDS)
 
     def watch_state(self, *states: State) -> None:
         """Add gauges that are read at each scrape."""
@@ -185,6 +200,7 @@ class Metrics:
     def watch_queue(self, queue: str, depth: Callable[[], int]) -> None:
         """Show how many keys wait in a queue."""
         self._queues[queue] = depth
+        start_at_zero(self._waited, [queue])
 
     def watch_calendars(self, kind: str, ends: Callable[[], Iterable[Sample]]) -> None:
         """Show when the calendars of a provider kind end. All kinds share one gauge."""
@@ -228,14 +244,15 @@ class Metrics:
         """Count a read of a provider's answer."""
         if answer is None:
             return
-        namespace, schedule = machine.metadata.namespace, machine.intent.schedule
-        kind, reason = schedule.kind if schedule else "", None if answer.resolved else answer.reason
+        namespace, kind = _scope(machine)
+        reason = None if answer.resolved else answer.reason
         self._resolutions.labels(namespace, kind, RESOLVED if reason is None else UNRESOLVED).inc()
         if reason is not None:
             self._unresolved.labels(namespace, kind, reason).inc()
 
-    def status_written(self, namespace: str, name: str, provider_kind: str, tally: Tally) -> None:
+    def status_written(self, machine: MachineView, tally: Tally) -> None:
         """Count the changes that one write of a machine's status reports."""
+        (namespace, provider_kind), name = _scope(machine), machine.metadata.name
         if tally.killed:
             self._kills.inc()
         if tally.transition:
@@ -246,8 +263,8 @@ class Metrics:
             self._drains.labels(tally.drain).inc()
         if tally.reclaim:
             self._reclaims.labels(namespace, name).inc()
-            # A counter that begins at 1 has no rate.
-            self._rapid.labels(namespace, name)
+            self._all_reclaims.labels(namespace, "true" if tally.rapid_reclaim else "false").inc()
+            start_at_zero(self._rapid, [namespace], [name])
         if tally.rapid_reclaim:
             self._rapid.labels(namespace, name).inc()
         if tally.cleanup_timed_out:
@@ -289,3 +306,9 @@ class Metrics:
 
     def _histogram(self, name: str, text: str, *labels: str) -> Histogram:
         return Histogram(f"{PREFIX}_{name}", text, labels, registry=self.registry, buckets=_SECONDS)
+
+
+def _scope(machine: MachineView) -> tuple[str, str]:
+    """Return the namespace of a machine, and the kind of its schedule."""
+    schedule = machine.intent.schedule
+    return machine.metadata.namespace, schedule.kind if schedule else ""

@@ -130,6 +130,8 @@ monitoring:
   alerts: true
   # Such as [FiveSpotHostNotJoining], for desks that are often switched off.
   disabledAlerts: []
+  # The address of your copy of docs/runbook.md, with http:// or https://. Each alert appends # and its name, for its runbook_url.
+  runbookUrl: ""
   # A ConfigMap for the sidecar of Grafana.
   dashboard: true
   # The labels by which your Prometheus selects these objects, such as {release: kube-prometheus-stack}.

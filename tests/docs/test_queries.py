@@ -77,6 +77,16 @@ CASES = {
             {'{namespace="a"}': 6},
         )
     ],
+    r".*increase\(fivespot_reclaims_total.*": [
+        (
+            {
+                'fivespot_reclaims_total{namespace="a", rapid="false", pod="leader"}': "0x99 1x140",
+                'fivespot_reclaims_total{namespace="a", rapid="false", pod="next"}': "0x199 1x40",
+                'fivespot_reclaims_total{namespace="b", rapid="false", pod="leader"}': 0,
+            },
+            {'{namespace="a"}': 2, '{namespace="b"}': 0},
+        )
+    ],
     r"sum\(desk_busy\) == bool 0": [
         ({'desk_busy{desk="1"}': 0, 'desk_busy{desk="2"}': 0}, {"{}": 1}),
         ({'desk_busy{desk="1"}': 0, 'desk_busy{desk="2"}': 1}, {"{}": 0}),

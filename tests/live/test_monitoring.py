@@ -125,7 +125,8 @@ def test_every_panel_has_data(site: Site) -> None:
 
 def test_every_alert_reads_series_that_exist(site: Site) -> None:
     for rule in ALERTS.values():
-        for selector in re.findall(r"fivespot_\w+(?:\{le=.*?\})?", rule["expr"]):
+        # A name with a colon is that of a recording rule.
+        for selector in re.findall(r"(?<!:)fivespot_\w+(?:\{le=.*?\})?", rule["expr"]):
             _wait_for(site.ours, selector)
 
 

@@ -1,4 +1,4 @@
-# For `promtool test rules`; test_rules.py writes rules.yaml. Samples are a minute apart. Pods a and b are replicas.
+# For `promtool test rules`; test_rules.py writes rules.yaml, and adds the other annotations. Samples are a minute apart. Pods a and b are replicas.
 rule_files: [rules.yaml]
 tests:
 - name: a hand-over is quiet; then the controller has only a standby, and later no provider runs
@@ -19,7 +19,6 @@ tests:
     - exp_labels: {severity: critical, namespace: 5spot-system}
       exp_annotations:
         summary: "No controller leads, so no host goes back to its owner."
-        runbook: docs/runbook.md#fivespotcontrollerhasnoleader
   - {alertname: FiveSpotProvidersHaveNoLeader, eval_time: 14m, exp_alerts: []}
   - alertname: FiveSpotProvidersHaveNoLeader
     eval_time: 23m
@@ -27,7 +26,6 @@ tests:
     - exp_labels: {severity: critical, namespace: 5spot-system}
       exp_annotations:
         summary: "No provider leads, so no window opens or closes."
-        runbook: docs/runbook.md#fivespotprovidershavenoleader
 - name: a late host is reported at once, and counted once
   interval: 1m
   input_series:
@@ -44,7 +42,6 @@ tests:
     - exp_labels: {severity: critical, namespace: 5spot-system}
       exp_annotations:
         summary: "Hosts that should be back with their owners: 1."
-        runbook: docs/runbook.md#fivespothostlenttoolong
 - name: each fault has one alert
   interval: 1m
   input_series:
@@ -65,7 +62,6 @@ tests:
     - exp_labels: {severity: warning, namespace: lab}
       exp_annotations:
         summary: "A provider in lab has stopped answering."
-        runbook: docs/runbook.md#fivespotprovidersilent
   - {alertname: FiveSpotProviderUnreadable, eval_time: 4m, exp_alerts: []}
   - {alertname: FiveSpotProviderUnreadable, eval_time: 21m, exp_alerts: []}
   - alertname: FiveSpotProviderUnreadable
@@ -74,7 +70,6 @@ tests:
     - exp_labels: {severity: warning, namespace: floor-2, reason: ProviderNotFound}
       exp_annotations:
         summary: "Machines in floor-2 cannot follow their provider: ProviderNotFound."
-        runbook: docs/runbook.md#fivespotproviderunreadable
   - {alertname: FiveSpotMachineFault, eval_time: 14m, exp_alerts: []}
   - {alertname: FiveSpotMachineFault, eval_time: 21m, exp_alerts: []}
   - alertname: FiveSpotMachineFault
@@ -83,11 +78,9 @@ tests:
     - exp_labels: {severity: warning, namespace: floor-2, reason: KubeconfigMissing}
       exp_annotations:
         summary: "Machines in floor-2 report KubeconfigMissing."
-        runbook: docs/runbook.md#fivespotmachinefault
     - exp_labels: {severity: warning, namespace: lab, reason: NodeNotReady}
       exp_annotations:
         summary: "Machines in lab report NodeNotReady."
-        runbook: docs/runbook.md#fivespotmachinefault
 - name: the restart of an agent is quiet
   interval: 1m
   input_series:
@@ -104,7 +97,6 @@ tests:
     - exp_labels: {severity: warning, namespace: 5spot-system}
       exp_annotations:
         summary: "Hosts on which no agent watches for the owner: 2."
-        runbook: docs/runbook.md#fivespotagentnotready
 - name: one slow reclaim counts among fast ones, and a restart does not
   interval: 1m
   input_series:
@@ -122,7 +114,6 @@ tests:
     - exp_labels: {severity: warning, namespace: 5spot-system}
       exp_annotations:
         summary: "A reclaim in the last 15 minutes took more than 10 seconds."
-        runbook: docs/runbook.md#fivespotreclaimslow
 - name: a child cluster out of reach is critical only for lent hosts
   interval: 1m
   input_series:
@@ -131,7 +122,7 @@ tests:
   - series: fivespot_machines_out_of_reach{namespace="floor-2", pod="b"}
     values: 3x4 0x15
   - series: fivespot_machines_out_of_reach{namespace="floor-3", pod="a"}
-    values: 0x20
+    values: "0x20"
   - series: fivespot_machine_faults{namespace="floor-3", condition="ChildClusterReachable", reason="PermissionDenied"}
     values: 1x20
   alert_rule_test:
@@ -143,14 +134,12 @@ tests:
     - exp_labels: {severity: critical, namespace: floor-2}
       exp_annotations:
         summary: "Lent hosts in floor-2 that their owners cannot reclaim: 3."
-        runbook: docs/runbook.md#fivespotlenthostoutofreach
   - alertname: FiveSpotMachineFault
     eval_time: 16m
     exp_alerts:
     - exp_labels: {severity: warning, namespace: floor-3, reason: PermissionDenied}
       exp_annotations:
         summary: "Machines in floor-3 report PermissionDenied."
-        runbook: docs/runbook.md#fivespotmachinefault
 - name: a blocked drain is reported before its default time-out
   interval: 1m
   input_series:
@@ -167,7 +156,6 @@ tests:
     - exp_labels: {severity: warning, namespace: floor-2}
       exp_annotations:
         summary: "Pods do not leave a machine in floor-2."
-        runbook: docs/runbook.md#fivespotdrainblocked
 - name: the alert about a join outlasts the leader
   interval: 1m
   input_series:
@@ -184,7 +172,6 @@ tests:
     - exp_labels: {severity: warning, namespace: floor-2}
       exp_annotations:
         summary: "Hosts in floor-2 that are wanted and do not join: 1."
-        runbook: docs/runbook.md#fivespothostnotjoining
 - name: a calendar ends in 30 days and 5 minutes, and is then renewed
   interval: 1m
   input_series:
@@ -201,7 +188,6 @@ tests:
     - exp_labels: {severity: warning, kind: CapitalMarketsSchedule, namespace: risk, name: nyse}
       exp_annotations:
         summary: "The calendar of CapitalMarketsSchedule risk/nyse ends within 30 days, or has ended."
-        runbook: docs/runbook.md#fivespotcalendarends
 - name: a closed desk sleeps, wakes up and opens; a server is down, and another closed desk is awake
   interval: 1m
   input_series:
@@ -214,11 +200,11 @@ tests:
   - series: kube_node_status_condition{node="desk-8", condition="Ready", status="true"}
     values: 1x30
   - series: kube_node_status_condition{node="desk-8", condition="Ready", status="false"}
-    values: 0x30
+    values: "0x30"
   - series: kube_node_spec_taint{node="server", key="node.kubernetes.io/unreachable", effect="NoSchedule"}
     values: 1x30
   - series: kube_node_status_condition{node="server", condition="Ready", status="true"}
-    values: 0x30
+    values: "0x30"
   alert_rule_test:
   - alertname: FiveSpotClosedNodeSleeps
     eval_time: 1m
@@ -226,7 +212,6 @@ tests:
     - exp_labels: {severity: none, namespace: 5spot-system, node: desk-7}
       exp_annotations:
         summary: "Node desk-7 is closed, and off or asleep. That needs no action."
-        runbook: docs/runbook.md#fivespotclosednodesleeps
   - {alertname: FiveSpotClosedNodeSleeps, eval_time: 22m, exp_alerts: *asleep}
   - {alertname: FiveSpotClosedNodeSleeps, eval_time: 26m, exp_alerts: []}
 - name: a Node has lost its consent during the day
@@ -241,4 +226,3 @@ tests:
     - exp_labels: {severity: warning, namespace: lab, reason: NoConsent}
       exp_annotations:
         summary: "Machines in lab report NoConsent."
-        runbook: docs/runbook.md#fivespotmachinefault

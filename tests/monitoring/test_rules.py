@@ -8,15 +8,74 @@ import yaml
 
 from tests.cli.running import ROOT
 from tests.support.prometheus.promtool import promtool
-from tests.support.prometheus.shipped import ALERTS, FOLDER, panel_queries
+from tests.support.prometheus.shipped import ALERTS, FOLDER, PANELS, RULES, panel_queries
 
 CASES = Path(__file__).with_name("alert_cases.yaml").read_text()
+TILES = {
+    it["title"]: it["fieldConfig"]["defaults"]["thresholds"]["steps"] for it in PANELS if it["type"] == "stat"
+}
 
 
 @pytest.mark.quick(0)
 def test_each_alert_fires_and_keeps_quiet(tmp_path: Path) -> None:
     assert set(re.findall(r"alertname: (\w+)", CASES)) == ALERTS.keys()
-    promtool(tmp_path, CASES)
+    cases = yaml.safe_load(CASES)
+    for moment in (moment for test in cases["tests"] for moment in test["alert_rule_test"]):
+        for alert in moment["exp_alerts"]:
+            for key, text in ALERTS[moment["alertname"]]["annotations"].items():
+                filled = text.replace("{{ $labels.namespace }}", alert["exp_labels"]["namespace"])
+                alert["exp_annotations"].setdefault(key, filled)
+    promtool(tmp_path, yaml.safe_dump(cases))
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize(
+    "name", [name for name, it in ALERTS.items() if it["labels"]["severity"] == "critical"]
+)
+def test_critical_alert_turns_a_tile_red(name: str, tmp_path: Path) -> None:
+    """A tile of the alert's own series does so, even if the reader has chosen another namespace."""
+    (selector,) = re.findall(r"fivespot_\w+(?:\{.*?\})?", ALERTS[name]["expr"])
+    queries = panel_queries("7d", namespace="another")
+    (title,) = (title for title in TILES if selector in queries[title])
+    bounds = ["-Inf", *(step["value"] for step in TILES[title][1:]), "Inf"]
+    red = [step["color"] for step in TILES[title]].index("red")
+    is_red = f"count(({queries[title]}) >= {bounds[red]} < {bounds[red + 1]})"
+    tests = [
+        {
+            "interval": test["interval"],
+            "input_series": test["input_series"],
+            "promql_expr_test": [
+                {
+                    "expr": is_red,
+                    "eval_time": moment["eval_time"],
+                    "exp_samples": [{"labels": "{}", "value": 1}],
+                }
+            ],
+        }
+        for test in yaml.safe_load(CASES)["tests"]
+        for moment in test["alert_rule_test"]
+        if moment["alertname"] == name and moment["exp_alerts"]
+    ]
+    assert tests
+    promtool(tmp_path, yaml.safe_dump({"tests": tests}))
+
+
+def test_tile_without_data_is_not_green() -> None:
+    """Grafana shows "No data" in the colour of the first step."""
+    for title, steps in TILES.items():
+        assert steps[0]["color"] != "green", title
+        if "vector(0)" in panel_queries("7d")[title]:
+            assert steps[1]["value"] > 0, title
+
+
+def test_each_alert_has_a_link_and_a_command() -> None:
+    for rule in (rule for rule in RULES if "alert" in rule):
+        said = rule["annotations"]
+        assert said["runbook"] == said["runbook_url"] == f"docs/runbook.md#{rule['alert'].lower()}"
+        if rule["labels"]["severity"] != "none":
+            assert re.search("run: (5spot|kubectl) ", said["description"])
+            # A fixed label is not the namespace of the machines.
+            assert ("-n {{" in said["description"]) == ("namespace" not in rule["labels"])
 
 
 def test_each_alert_has_a_namespace() -> None:

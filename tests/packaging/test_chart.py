@@ -209,10 +209,20 @@ def test_policies_allow_proxy_and_dns_of_openshift(helm: Render) -> None:
 
 def test_one_alert_is_off_and_flux_spares_the_dashboard(helm: Render) -> None:
     found = helm(monitoring=ON | {"disabledAlerts": ["FiveSpotHostNotJoining"]})
-    left = {rule["alert"] for rule in found["PrometheusRule/5spot"]["spec"]["groups"][0]["rules"]}
+    left = {rule.get("alert") for rule in found["PrometheusRule/5spot"]["spec"]["groups"][0]["rules"]}
     assert ALERTS.keys() - left == {"FiveSpotHostNotJoining"}
     (dashboard,) = (each for each in found.values() if "${" in str(each))
     assert dashboard["metadata"]["annotations"] == {"kustomize.toolkit.fluxcd.io/substitute": "disabled"}
+
+
+def test_chart_and_manuals_overlay_link_the_runbook(helm: Render, kustomize: Render, tmp_path: Path) -> None:
+    url, name = "https://git.example.com/5spot/docs/runbook.md", "PrometheusRule/5spot"
+    (tmp_path / "deploy").symlink_to(ROOT / "deploy")
+    (tmp_path / "kustomization.yaml").write_text(*blocks("monitoring.md", "Links to the runbook", "yaml"))
+    spec = helm(monitoring=ON | {"runbookUrl": url})[name]["spec"]
+    assert spec == kustomize(tmp_path)[name]["spec"]
+    links = {rule["annotations"]["runbook_url"] for rule in spec["groups"][0]["rules"] if "alert" in rule}
+    assert links == {f"{url}#{alert.lower()}" for alert in ALERTS}
 
 
 def test_prometheus_secrets_are_the_providers_files(helm: Render) -> None:
@@ -281,6 +291,10 @@ def test_parts_can_be_left_out(helm: Render) -> None:
         ({"nodeAgent": ON | {"extraArgs": ["--dry-run"]}}, "--dry-run"),
         ({"image": {"tag": 1.1}}, "tag"),
         ({"commonLabels": {"app": "a"}}, "commonLabels"),
+        *(
+            ({"monitoring": {"runbookUrl": url}}, "runbookUrl")
+            for url in ("wiki/a", "http://a#b", "http://{{a")
+        ),
         ({"monitoring": ON | {"disabledAlerts": ["FiveSpotTypo"]}}, "FiveSpotTypo"),
         ({"prometheus": {"url": "http://a", "tokenSecret": {"name": "a"}}}, "https"),
         ({"prometheus": {"url": "http://a", "caSecret": {"name": "a"}}}, "https"),

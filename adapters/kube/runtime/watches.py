@@ -260,6 +260,7 @@ class Watches:
     def _made(
         self, stream: WatchSpec[V], running: _Running, resource: Resource, lost: asyncio.Event
     ) -> Reflector[V]:
+        self._metrics.expect_watch(stream.kind)
         return Reflector(
             self._gateway.operations(urgent=stream.urgent),
             resource,

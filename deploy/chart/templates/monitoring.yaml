@@ -14,7 +14,11 @@
     {{- $names := list -}}
     {{- range $group := $alerts.spec.groups -}}
       {{- range .rules -}}
-        {{- $names = append $names .alert -}}
+        {{- if not .alert }}{{ continue }}{{ end -}}
+        {{- $names = append $names .alert | uniq -}}
+        {{- if $values.runbookUrl -}}
+          {{- $_ := set .annotations "runbook_url" (replace "docs/runbook.md" $values.runbookUrl .annotations.runbook_url) -}}
+        {{- end -}}
         {{- if has .alert $disabled }}{{ $_ := set $group "rules" (without $group.rules .) }}{{ end -}}
       {{- end -}}
     {{- end -}}

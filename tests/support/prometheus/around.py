@@ -1,7 +1,8 @@
-"""A target for Prometheus to scrape."""
+"""A target for Prometheus to scrape, and a receiver for Alertmanager."""
 
 from __future__ import annotations
 
+import json
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from threading import Thread
 
@@ -43,15 +44,38 @@ class Desk(_Server):
 
     Attributes:
         busy: the metric's value.
+        more: further lines of its page.
     """
 
     def __init__(self) -> None:
         self.busy = 0
+        self.more = ""
         desk = self
 
         class Handler(_Quiet):
             def do_GET(self) -> None:
-                self.answer(200, f"desk_busy {desk.busy}\n".encode(), "text/plain; version=0.0.4")
+                self.answer(200, f"desk_busy {desk.busy}\n{desk.more}".encode(), "text/plain; version=0.0.4")
+
+        super().__init__(Handler)
+        self._begin()
+
+
+class Pager(_Server):
+    """A webhook of Alertmanager.
+
+    Attributes:
+        alerts: the labels of each alert that it has received.
+    """
+
+    def __init__(self) -> None:
+        self.alerts: list[dict[str, str]] = []
+        pager = self
+
+        class Handler(_Quiet):
+            def do_POST(self) -> None:
+                sent = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+                pager.alerts += [alert["labels"] for alert in sent["alerts"]]
+                self.answer(200, b"", "text/plain")
 
         super().__init__(Handler)
         self._begin()

@@ -25,12 +25,16 @@ _QUESTIONS = 'prometheus_http_requests_total{code="200",handler="/api/v1/query"}
 class PrometheusServer(StoppedAtTheEnd):
     """A Prometheus server, and the desk that it scrapes beside its other `jobs`.
 
+    `config` adds or replaces sections of its configuration.
+
     Attributes:
         desk: the scraped target.
         url: the server's base URL.
     """
 
-    def __init__(self, program: Path, credential: Credential, ca: bytes, jobs: Sequence[object] = ()) -> None:
+    def __init__(
+        self, program: Path, credential: Credential, ca: bytes, jobs: Sequence[object] = (), **config: object
+    ) -> None:
         self._program = program
         trusted = ssl.create_default_context(cadata=ca.decode())
         self._http = build_opener(ProxyHandler({}), HTTPSHandler(context=trusted))
@@ -42,7 +46,8 @@ class PrometheusServer(StoppedAtTheEnd):
         target = {"job_name": "desk", "static_configs": [{"targets": [self.desk.address]}]}
         # Prometheus reads YAML, and JSON is valid YAML.
         self._write(
-            "prometheus.yml", {"global": {"scrape_interval": "1s"}, "scrape_configs": [target, *jobs]}
+            "prometheus.yml",
+            {"global": {"scrape_interval": "1s"}, "scrape_configs": [target, *jobs], **config},
         )
         self._write("web.yml", {"tls_server_config": {"cert_file": "tls.crt", "key_file": "tls.key"}})
         (self._folder / "tls.crt").write_bytes(credential.certificate)
@@ -56,6 +61,8 @@ class PrometheusServer(StoppedAtTheEnd):
             "web.config.file": "web.yml",
             "web.listen-address": f"127.0.0.1:{self._port}",
             "storage.tsdb.path": "data",
+            # An alert may fire before the server has discovered its Alertmanager.
+            "rules.alert.resend-delay": "5s",
         }
         self._processes.start(
             _NAME, [str(self._program), *(f"--{name}={value}" for name, value in options.items())]

@@ -10,14 +10,18 @@ import yaml
 
 FOLDER = Path(__file__).parents[3] / "deploy" / "monitoring"
 RULE_FILE = (FOLDER / "alerts.yaml").read_text().partition("\nspec:\n")[2]
-ALERTS = {rule["alert"]: rule for group in yaml.safe_load(RULE_FILE)["groups"] for rule in group["rules"]}
+RULES = [rule for group in yaml.safe_load(RULE_FILE)["groups"] for rule in group["rules"]]
+ALERTS = {rule["alert"]: rule for rule in RULES if "alert" in rule and "covers" not in rule["labels"]}
+"""The main rule of each alert. Those with the label `covers` repeat a name."""
+PANELS = json.loads((FOLDER / "dashboard.json").read_text())["panels"]
+ALERTMANAGER = yaml.safe_load((FOLDER / "alertmanager.yaml").read_text())
 
 
-def panel_queries(time_range: str) -> dict[str, str]:
-    """Return the query of each panel by its title, for all namespaces."""
-    values = {"$__range": time_range, "$__rate_interval": "5m", "$namespace": ".+"}
+def panel_queries(time_range: str, namespace: str = ".+") -> dict[str, str]:
+    """Return the query of each panel by its title, by default for all namespaces."""
+    values = {"$__range": time_range, "$__rate_interval": "5m", "$namespace": namespace}
     queries = {}
-    for panel in json.loads((FOLDER / "dashboard.json").read_text())["panels"]:
+    for panel in PANELS:
         (target,) = panel["targets"]
         queries[panel["title"]] = re.sub(r"\$\w+", lambda found: values[found[0]], target["expr"])
     return queries

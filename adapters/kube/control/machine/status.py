@@ -95,9 +95,7 @@ class KubeStatusWriter:
 
     def _report(self, view: MachineView, decision: Decision, events: Iterable[Event]) -> None:
         meta = view.metadata
-        kind = view.intent.schedule.kind if view.intent.schedule is not None else ""
-        counted = tally(view.status, decision.status, decision.events)
-        self._metrics.status_written(meta.namespace, meta.name, kind, counted)
+        self._metrics.status_written(view, tally(view.status, decision.status, decision.events))
         for event in events:
             self._events.record(meta, SCHEDULED_MACHINE.api_version, SCHEDULED_MACHINE.name, event)
         before, after = view.status.phase, decision.status.phase

@@ -70,6 +70,7 @@ class Triggers:
         memory: dict[str, Memory],
         allow_local_child: bool,
     ) -> None:
+        self._metrics = metrics
         self._loop = loop
         self._slots = slots
         self._views = views
@@ -203,6 +204,7 @@ class Triggers:
         if memory is not None and memory.pruned is not None:
             view = attrs.evolve(view, status=memory.pruned.restore(view.status))
         self._views[key] = view
+        self._metrics.expect_machine(view)
         self._slots.seen(view)
         self._index(key, view)
         # A machine with a status that is new to this process has a low priority, so a start delays no change.

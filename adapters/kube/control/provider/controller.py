@@ -199,11 +199,11 @@ class ProviderController:
             self._unconfirmed.pop(key, None)
             self._rewrites.pop(key, None)
             self._loop.forget(key)
-            # The label values do not exist before the first transition.
             with contextlib.suppress(KeyError):
                 self._transitions.remove(*of)
         else:
             self._known[key] = new
+            self._transitions.labels(*of)  # a counter that begins at 1 has no rate
             self._loop.enqueue([key])
         if old is None or new is None or old.logic is not new.logic:
             self._members.spec_changed(*of)

@@ -7,6 +7,15 @@ route:
 receivers:
 - name: 5spot-discard
 inhibit_rules:
-- source_matchers: [alertname = FiveSpotClosedNodeSleeps]
-  target_matchers: [alertname =~ KubeNodeNotReady|KubeNodeUnreachable]
+- source_matchers: [alertname = FiveSpotClosedNodeSleeps, node =~ .+]
+  target_matchers: [alertname =~ KubeNodeNotReady|KubeNodeUnreachable|KubeletInstanceUnreachable]
   equal: [cluster, node]
+- source_matchers: [alertname = FiveSpotClosedNodeSleeps, covers = pod]
+  target_matchers: [alertname = KubePodNotReady]
+  equal: [cluster, namespace, pod]
+- source_matchers: [alertname = FiveSpotClosedNodeSleeps, covers = job]
+  target_matchers: [alertname = TargetDown]
+  equal: [cluster, namespace, job, service]
+- source_matchers: [alertname = FiveSpotClosedNodeSleeps, covers = daemonset]
+  target_matchers: [alertname =~ KubeDaemonSetRolloutStuck|KubeDaemonSetMisScheduled]
+  equal: [cluster, namespace, daemonset]
