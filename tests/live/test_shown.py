@@ -147,9 +147,7 @@ def test_provider_metrics_show_answers_and_changes(world: World, tmp_path: Path)
         )
         for kind, answer in kinds.items():
             shown.wait(f"fivespot_{kind}_active{labels}", answer)
-            assert shown.metric(f"fivespot_{kind}_transitions_total{labels}") is None, (
-                "the first is no change"
-            )
+            assert shown.metric(f"fivespot_{kind}_transitions_total{labels}") == 0, "the first is no change"
         world.apply(*_providers(active=False))
         for kind, answer in kinds.items():
             shown.wait(f"fivespot_{kind}_active{labels}", not answer)
