@@ -1,6 +1,6 @@
 """Build programs from public Go modules, once per machine.
 
-A folder with go.mod and go.sum defines what to build; it contains no Go source. The cache folder is named
+A folder with go.mod, go.sum and any Go source of ours defines what to build. The cache folder is named
 after their digest, so a new version gets a new folder and an old checkout still finds its own.
 """
 
@@ -66,11 +66,12 @@ class GoModule:
     told: str
 
     def cache_folder(self) -> Path:
-        """Return the cache folder for this checkout's go.mod and go.sum. It may not exist yet."""
+        """Return the cache folder for this checkout's go.mod, go.sum and source. It may not exist yet."""
         digest = hashlib.sha256()
         for part in (
             (self.folder / "go.mod").read_bytes(),
             (self.folder / "go.sum").read_bytes(),
+            *map(Path.read_bytes, sorted(self.folder.rglob("*.go"))),
             *map(str.encode, (*_FLAGS, *self.flags)),
         ):
             digest.update(part + b"\0")

@@ -1,0 +1,1 @@
+"""Flux's own library for applying manifests, without its controllers and without Git."""
