@@ -79,6 +79,8 @@ CALENDAR_MARGINS: Final = f"{MACHINE_GROUP}/calendar-margins"
 """Minutes before and after each session or event, `90m/120m`; absent if there are none."""
 
 # Annotations on a ScheduledMachine
+REPLACED_VALUES: Final = f"{MACHINE_GROUP}/replaced-values"
+"""Annotation on a ScheduledMachine: the values of a server-side apply that our commands have replaced."""
 RECLAIM_RELEASE: Final = f"{MACHINE_GROUP}/reclaim-release"
 RECLAIM_HOLD: Final = f"{MACHINE_GROUP}/reclaim-hold"
 """A copy of the hold after a reclaim. Unlike status, it survives a restore and `clusterctl move`.
@@ -135,6 +137,9 @@ AGENT_PROGRAM: Final = "/usr/local/bin/5spot-agent"
 PROVIDER_FIELD_MANAGER: Final = "5spot-provider"
 OVERRIDE_FIELD_MANAGER: Final = "5spot-override"
 RECLAIM_FIELD_MANAGER: Final = "5spot-reclaim"
+KILL_SWITCH_FIELD_MANAGER: Final = "5spot-kill-switch"
+KUBECTL_FIELD_MANAGER: Final = "--field-manager=5spot"
+"""For the kubectl commands in messages: Flux removes what kubectl writes under its own name (ADR/0026)."""
 
 SYSTEM_NAMESPACE: Final = "5spot-system"
 CONTROLLER_ACCOUNT: Final = "5spot-controller"

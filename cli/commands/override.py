@@ -32,6 +32,7 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.want.override import Override
 from fivespot.core.errors import FivespotError
 from fivespot.core.instant import format_instant
+from fivespot.core.names import KUBECTL_FIELD_MANAGER
 from fivespot.core.tools.appliers import applied_by_flux, needs_ownership, undo_warning
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.keeping_out import lasting_way_out, override_change
@@ -119,22 +120,12 @@ def command(
                 fleet, stored = await chosen_machines(gateway, selection, by_patch=not dry_run)
                 end = await _end(gateway, fleet, until) if until is not None else None
             override = None if clear else Override(active=state == "on", until=end)
+            replace = functools.partial(
+                replace_override, gateway, override=override, dry_run=dry_run, many=many
+            )
             with progress("overriding machines"):
-                return (
-                    fleet,
-                    stored,
-                    await change_each(
-                        fleet,
-                        lambda one: replace_override(
-                            gateway,
-                            one,
-                            override,
-                            stored=stored[one.metadata.key],
-                            dry_run=dry_run,
-                            many=many,
-                        ),
-                    ),
-                )
+                outcomes = await change_each(fleet, lambda one: replace(one, stored=stored[one.metadata.key]))
+            return fleet, stored, outcomes
 
     fleet, stored, outcomes = asyncio.run(run())
     if dry_run and output == "text" and not many and outcomes[0].result != "failed":
@@ -143,7 +134,7 @@ def command(
         echo_patch(fleet.machines[0].view, outcomes[0].details["patch"])
         click.echo(outcomes[0].message, err=True)
         if applied_by_flux(stored[outcomes[0].machine]):
-            click.echo("Note: give kubectl --field-manager=5spot, or Flux will undo this patch", err=True)
+            click.echo(f"Note: give kubectl {KUBECTL_FIELD_MANAGER}, or Flux will undo this patch", err=True)
         echo_notes(outcomes)
     else:
         report(outcomes, selection, output, dry_run=dry_run)

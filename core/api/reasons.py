@@ -294,7 +294,7 @@ RECLAIM_NOT_ENABLED: Final = _reason("ReclaimNotEnabled", _FAULT,
     "set `spec.reclaim`, or give the host back with `5spot override`")
 
 LENT_TOO_LONG: Final = _reason("LentTooLong", _FAILURE, "the host should be back with its owner, and is not",
-    "check that the controller runs and nothing is paused; `spec.killSwitch: true` ends it without a drain")
+    "check that the controller runs and nothing is paused; `5spot kill-switch` ends it without a drain")
 STALLED: Final = _reason("Stalled", _FAILURE,
     "a wait has lasted for ten minutes; the message has the cause and a command",
     "run the command in the message")

@@ -86,6 +86,10 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
         ),
     ),
     (
+        names.REPLACED_VALUES,
+        "annotation on a ScheduledMachine: the values of its manifest that a command has replaced",
+    ),
+    (
         names.OVERRIDE,
         (
             "annotation on a ScheduledMachine: `on`, `off`, "

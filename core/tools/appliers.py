@@ -11,11 +11,8 @@ from typing import Any, Final, NamedTuple
 from fivespot.core.bodies import value_at
 from fivespot.core.decision.reading.fields import part, text_of
 from fivespot.core.decision.reading.managed_fields import edits
-from fivespot.core.names import MACHINE_GROUP
+from fivespot.core.names import REPLACED_VALUES
 from fivespot.core.tools.views.apply_patch import last_applied
-
-REPLACED_VALUES: Final = f"{MACHINE_GROUP}/replaced-values"
-"""Annotation on a ScheduledMachine: the values of a server-side apply that our commands have replaced."""
 
 _FLUX: Final = "kustomize-controller"
 _ARGO_CD: Final = "argocd-controller"

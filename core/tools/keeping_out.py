@@ -1,17 +1,15 @@
 """The two fields by which a command keeps a host out. If a manifest undoes one, the other may still last."""
 
 from collections.abc import Mapping
-from typing import Any, Final
+from typing import Any
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.plain_node.consent import LEFT_ALONE
 from fivespot.core.decision.want.override import Override
-from fivespot.core.names import OVERRIDE, OVERRIDE_FIELD_MANAGER
+from fivespot.core.names import KILL_SWITCH_FIELD_MANAGER, OVERRIDE, OVERRIDE_FIELD_MANAGER
 from fivespot.core.tools.appliers import FieldChange, annotation_change, undone_by
-
-KILL_SWITCH_FIELD_MANAGER: Final = "5spot-kill-switch"
 
 
 def kill_switch_change(*, on: bool) -> FieldChange:

@@ -68,7 +68,9 @@ def test_uninstall_closes_nodes_and_names_open_ones(floors: Floors) -> None:
     assert (is_closed(floors, "desk-7"), is_closed(floors, "desk-8")) == (True, False)
     assert floors.annotated(CLAIMED_BY, "nodes") == {}
     assert f"for good:\n  {open_command(['desk-7'])}\nThese Nodes are NOT closed" in done.out
-    assert f"kubectl taint node desk-8 --overwrite {CLOSED_TAINT}:NoSchedule\n" in done.out
+    assert (
+        f"kubectl taint node desk-8 --overwrite {CLOSED_TAINT}:NoSchedule --field-manager=5spot\n" in done.out
+    )
     assert "reset" not in done.out + done.err
 
 

@@ -59,6 +59,7 @@ SURVIVES = {
     "ScheduledMachine status.spotSchedule.changedAt": _COUNTS_AGAIN,
     "ScheduledMachine status.spotSchedule.generation": "The next answer of the provider brings it back.",
     "ScheduledMachine status.spotSchedule.ignoredAnswer": "The older release ignores no answer.",
+    names.REPLACED_VALUES: "Only commands read it, and they ignore it after the next apply.",
     names.TEMPLATE_KEYS: "It stays true: the older release never changes the labels of a Machine.",
     "ScheduledMachine status.reclaim.history[].repeats": _COUNTS_AGAIN,
     "ScheduledMachine status.reclaim.inactiveSince": "Only `rejoin` needs it, which has a step.",

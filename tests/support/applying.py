@@ -1,4 +1,4 @@
-"""Server-side apply, for tests. The product itself does not use it."""
+"""Server-side apply, for tests. The product itself never creates an object with it."""
 
 from collections.abc import Mapping
 from typing import Any

@@ -4,7 +4,14 @@ from collections.abc import Iterable, Sequence
 from typing import Final
 
 from fivespot.core.decision.observation import PodView
-from fivespot.core.names import CLAIMED_BY, CLOSED_TAINT, CONSENT, DRAIN, OUT_OF_SERVICE
+from fivespot.core.names import (
+    CLAIMED_BY,
+    CLOSED_TAINT,
+    CONSENT,
+    DRAIN,
+    KUBECTL_FIELD_MANAGER,
+    OUT_OF_SERVICE,
+)
 from fivespot.core.text import listed, one_line
 
 
@@ -13,7 +20,9 @@ def consent_command(nodes: Sequence[str], namespace: str) -> str:
 
 
 def close_command(nodes: Sequence[str]) -> str:
-    return f"kubectl taint node {' '.join(nodes)} --overwrite {CLOSED_TAINT}:NoSchedule"
+    return (
+        f"kubectl taint node {' '.join(nodes)} --overwrite {CLOSED_TAINT}:NoSchedule {KUBECTL_FIELD_MANAGER}"
+    )
 
 
 def open_command(nodes: Sequence[str]) -> str:
@@ -147,7 +156,7 @@ def out_of_service(node: str) -> str:
 def pods_spared(node: str, pods: Sequence[PodView]) -> str:
     return (
         f"Node {node} is closed, but these pods stay, because they have the label {DRAIN}: skip: "
-        f"{_named(pods)}. If the owner needs the host, delete them, or set spec.killSwitch"
+        f"{_named(pods)}. If the owner needs the host, delete them, or use `5spot kill-switch`"
     )
 
 

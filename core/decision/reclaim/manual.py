@@ -10,6 +10,7 @@ from fivespot.core.decision.owner.host import stored_keeping
 from fivespot.core.decision.reclaim.request import held, in_progress
 from fivespot.core.errors import FivespotError
 from fivespot.core.instant import format_instant
+from fivespot.core.names import KUBECTL_FIELD_MANAGER
 from fivespot.core.protocol.request import reason_by_hand, request_annotations
 
 
@@ -90,7 +91,7 @@ def node_to_ask(machine: MachineView) -> tuple[str, str]:
     elif not machine.intent.reclaim_enabled:
         problem = (
             "ignores requests, since it has neither spec.reclaim nor spec.killIfCommands; change that with: "
-            f"kubectl patch sm {meta.name} -n {meta.namespace} --type=merge "
+            f"kubectl patch sm {meta.name} -n {meta.namespace} --type=merge {KUBECTL_FIELD_MANAGER} "
             """-p '{"spec":{"reclaim":{}}}'"""
         )
     elif node is None or not node.uid:

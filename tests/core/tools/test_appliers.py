@@ -2,14 +2,8 @@
 
 import pytest
 
-from fivespot.core.names import OVERRIDE
-from fivespot.core.tools.appliers import (
-    REPLACED_VALUES,
-    evidence_annotation,
-    needs_ownership,
-    undo_warning,
-    undone_by,
-)
+from fivespot.core.names import OVERRIDE, REPLACED_VALUES
+from fivespot.core.tools.appliers import evidence_annotation, needs_ownership, undo_warning, undone_by
 from fivespot.core.tools.keeping_out import kill_switch_change, lasting_way_out
 from fivespot.core.tools.views.apply_patch import with_last_applied
 

@@ -4,7 +4,7 @@ import asyncio
 import json
 
 from fivespot.adapters.apiserver.store import Revision
-from fivespot.adapters.kube.client.fleet import read_machines
+from fivespot.adapters.kube.client.fleet import patch_machine, read_machines
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
@@ -15,6 +15,7 @@ from fivespot.core.names import KEPT_UNTIL, SYSTEM_NAMESPACE
 from fivespot.core.protocol.duties import KEEP_AWAKE
 from fivespot.core.protocol.request import KEEP_REASON, request_annotations
 from fivespot.core.provider.kinds import PROVIDER_KINDS
+from fivespot.core.tools.keeping_out import kill_switch_change
 from fivespot.core.tools.selection import Selection
 from tests.releases.stored import OWN, put
 from tests.support.heartbeats import AWAY, THERE, heartbeat
@@ -160,6 +161,14 @@ async def _owners_come_and_go(here: Lab) -> None:
     await here.rest(20)
 
 
+async def _kill_despite_manifest(here: Lab, name: str) -> None:
+    """Set the kill switch as the command does if Helm has applied `killSwitch: false`."""
+    entry = {"manager": "helm", "operation": "Apply", "fieldsV1": {"f:spec": {"f:killSwitch": {}}}}
+    stored = {"metadata": {"managedFields": [entry]}, "spec": {"killSwitch": False}}
+    found = await read_machines(here.gateway, Selection(names=(f"{NAMESPACE}/{name}",)))
+    await patch_machine(here.gateway, found.machines[0].view, stored, kill_switch_change(on=True))
+
+
 async def _use(here: Lab) -> None:
     """Do what users, owners and agents do in 150 seconds."""
     for name in [*MACHINES][:-1]:
@@ -169,7 +178,7 @@ async def _use(here: Lab) -> None:
     plain["plain-cordoned"].cordon()
     plain["plain-held"].request()
     here.node_is_silent("plain-asleep")
-    here.edit("plain-killed", killSwitch=True)
+    await _kill_despite_manifest(here, "plain-killed")
     here.delete_machine("plain-left")
     found = await read_machines(here.gateway, Selection(names=(f"{NAMESPACE}/overridden",)))
     await replace_override(here.gateway, found.machines[0].view, Override(active=True))
