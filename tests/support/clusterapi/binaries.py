@@ -9,12 +9,11 @@ import json
 import os
 import subprocess
 import sys
-from collections.abc import Callable
 from pathlib import Path
 
 import attrs
 
-from tests.support.gobuild.build import GoModule, required_version
+from tests.support.gobuild.build import GoModule, Report, required_version
 from tests.support.gobuild.errors import ProgramsUnavailable
 
 PROGRAM = "cluster-api-manager"
@@ -22,15 +21,14 @@ LOOPBACK = (sys.executable, "-I", str(Path(__file__).with_name("loopback.py")))
 """A command prefix for programs that listen on every interface: it runs them in a network namespace."""
 
 _MODULE = "sigs.k8s.io/cluster-api"
-_CONFIG = Path("core", "config")
 
 
 @attrs.frozen
 class Found:
-    """Cluster API on this machine.
+    """A manager on this machine, such as that of Cluster API.
 
     Attributes:
-        program: the executable of the core manager.
+        program: the executable of the manager.
         crds: the folder with the CRDs of the same version.
         webhooks: the file with its webhook configurations.
     """
@@ -41,7 +39,7 @@ class Found:
 
     @property
     def clusterctl(self) -> Path:
-        """The executable of clusterctl."""
+        """The executable of clusterctl, beside Cluster API's manager."""
         return self.program.with_name("clusterctl")
 
 
@@ -67,18 +65,24 @@ def module() -> GoModule:
     )
 
 
-def find_or_build(report: Callable[[str], None]) -> Found:
-    """Return Cluster API's program and CRDs. A build takes minutes, and `report` gets progress lines.
+def find_or_build(report: Report) -> Found:
+    """Return Cluster API's program and manifests; see `find_manager`."""
+    return find_manager(module(), _MODULE, "core/config", report)
+
+
+def find_manager(made: GoModule, source: str, config: str, report: Report) -> Found:
+    """Return the first program of `made`, and the manifests in the folder `config` of the Go module `source`.
+
+    A build takes minutes, and `report` gets progress lines.
 
     Raises:
         ProgramsUnavailable: the build is impossible, the CRDs are missing, or this machine has no network
             namespaces.
     """
-    made = module()
     _require_network_namespaces()
-    program = made.cached(report) / PROGRAM
-    config = _module_folder(made.go(report)) / _CONFIG
-    return Found(program, config / "crd" / "bases", config / "webhook" / "manifests.yaml")
+    program = made.cached(report) / made.programs[0]
+    folder = _module_folder(made, source, report) / config
+    return Found(program, folder / "crd" / "bases", folder / "webhook" / "manifests.yaml")
 
 
 def _require_network_namespaces() -> None:
@@ -92,11 +96,11 @@ def _require_network_namespaces() -> None:
         raise ProgramsUnavailable(f"a manager on loopback alone takes Linux and a network namespace: {last}")
 
 
-def _module_folder(go: str) -> Path:
+def _module_folder(made: GoModule, source: str, report: Report) -> Path:
     """Return the module's folder in Go's cache. Download it if only an earlier build's program is left."""
     done = subprocess.run(
-        [go, "mod", "download", "-json", _MODULE],
-        cwd=Path(__file__).parent,
+        [made.go(report), "mod", "download", "-json", source],
+        cwd=made.folder,
         env={**os.environ, "GOWORK": "off"},
         stdin=subprocess.DEVNULL,
         capture_output=True,
@@ -104,5 +108,5 @@ def _module_folder(go: str) -> Path:
         check=False,
     )
     if done.returncode != 0:
-        raise ProgramsUnavailable(f"go finds no module {_MODULE}: {(done.stdout + done.stderr).strip()}")
+        raise ProgramsUnavailable(f"go finds no module {source}: {(done.stdout + done.stderr).strip()}")
     return Path(json.loads(done.stdout)["Dir"])

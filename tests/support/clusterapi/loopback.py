@@ -50,7 +50,7 @@ def main() -> None:
     _fork(lambda: _relay(inward), here, there, *outward.values())
     for one in (here, there, *inward.values(), *outward.values()):
         one.close()
-    os.execv(options.program[0], options.program)
+    os.execvp(options.program[0], options.program)
 
 
 def _options() -> argparse.Namespace:
@@ -85,7 +85,7 @@ def _received(source: socket.socket) -> Listeners:
 
 
 def _fork(work: Callable[[], None], *not_mine: socket.socket) -> None:
-    """Run `work` in a child process until this process ends, also if `execv` has replaced its program."""
+    """Run `work` in a child process until this process ends, also if `exec` has replaced its program."""
     parent = os.getpid()
     if os.fork():
         return
