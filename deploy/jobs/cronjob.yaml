@@ -12,7 +12,7 @@ spec:
       podFailurePolicy:
         rules:
         - action: Ignore
-          onPodConditions: [{type: DisruptionTarget}]
+          onPodConditions: [{type: DisruptionTarget}, {type: TerminatedByKueue}]
         - action: FailJob
           onExitCodes: {operator: NotIn, values: [137, 143, 255]}
       template:
