@@ -12,7 +12,7 @@ from fivespot.adapters.options import F, with_options
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.instants import follow_clock, present
 from fivespot.cli.options.selection import require_one_scope, selection_options
-from fivespot.cli.output import echo_json, output_option
+from fivespot.cli.output import echo_json, echo_remarks, output_option
 from fivespot.cli.terminal import progress
 from fivespot.cli.views.words import name_ranges
 from fivespot.core.bodies import name_of
@@ -155,12 +155,14 @@ def report(outcomes: Sequence[MachineResult], selection: Selection, output: str,
 
 
 def echo_notes(outcomes: Sequence[MachineResult]) -> None:
-    """Print what the command replaces or keeps, and what will not last."""
+    """Print what will not last, and what the command replaces or keeps."""
     notes = [attrs.evolve(one, told=one.note) for one in outcomes if one.note]
     warnings = [attrs.evolve(one, told=one.warning) for one in outcomes if one.warning]
-    for level, found in (("Note", notes), ("Warning", warnings)):
-        for line in merged_messages(found) if sys.stderr.isatty() else (one.message for one in found):
-            click.echo(f"{level}: {line}", err=True)
+    of_notes, of_warnings = (
+        merged_messages(found) if sys.stderr.isatty() else [one.message for one in found]
+        for found in (notes, warnings)
+    )
+    echo_remarks((f"Note: {line}" for line in of_notes), warnings=of_warnings)
 
 
 def merged_messages(outcomes: Sequence[MachineResult]) -> Iterator[str]:

@@ -13,7 +13,7 @@ import click
 from fivespot.adapters.options import F
 from fivespot.cli.terminal import fold_lines
 from fivespot.core.instant import format_instant
-from fivespot.core.text import one_line
+from fivespot.core.text import WARNING, one_line, warning
 
 _DAYS: Final = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 _CLOCK_OR_DATE: Final = re.compile("[0-9]+[:-][0-9:/-]+")
@@ -44,6 +44,15 @@ def output_option(*formats: str, default_help: str | None = None) -> Callable[[F
         callback=_fold_on_terminal,
         help="Output format." + (f"  [default: {default_help}]" if default_help else ""),
     )
+
+
+def echo_remarks(remarks: Iterable[str] = (), *, warnings: Iterable[str] = ()) -> None:
+    """Print on standard error first the warnings, each after `Warning: `, and then the advice.
+
+    Those `remarks` that `core.text.warning` has made are warnings, too. A remark may have several lines.
+    """
+    for text in sorted([*map(warning, warnings), *remarks], key=lambda it: not it.startswith(WARNING)):
+        click.echo(text, err=True)
 
 
 def echo_json(value: Any) -> None:

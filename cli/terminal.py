@@ -7,8 +7,10 @@ import threading
 from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING, Any, Final, TextIO
 
+import click
+
 from fivespot.adapters.streams import escaped_streams, lay_out, unescaped
-from fivespot.core.text import without_controls
+from fivespot.core.text import WARNING, without_controls
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -40,13 +42,20 @@ def terminal_width(stream: Any) -> int:
 
 
 def fold_lines(stream: Any, output: str = "text") -> None:
-    """On a terminal, end long lines between words from now on, as far as the format `output` allows it."""
+    """On a terminal, end long lines between words from now on, as far as the format `output` allows it.
+
+    On standard error, the first word of a warning gets a colour, unless NO_COLOR is set.
+    """
+    has_colour = stream is sys.stderr and not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
 
     def layout(text: str) -> str:
         from fivespot.core.folding import folded, folded_comments  # noqa: PLC0415 - not for --help
 
         fold, width = folded_comments if output == "yaml" else folded, terminal_width(stream)
-        return fold(text, width) if width else text
+        text = fold(text, width) if width else text
+        if has_colour and text.startswith(WARNING):
+            return click.style(WARNING, fg="yellow", bold=True) + text.removeprefix(WARNING)
+        return text
 
     lay_out(stream, layout if output in ("text", "table", "yaml") and terminal_width(stream) else str)
 

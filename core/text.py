@@ -4,6 +4,8 @@ import re
 from collections.abc import Collection
 from typing import Final
 
+WARNING: Final = "Warning: "
+"""Begins a remark on something that is lost, left out or unsafe. Other remarks are advice."""
 _CONTROL: Final = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
 """What a terminal obeys instead of showing, except tab and line feed; and marks that reverse the text."""
 
@@ -29,6 +31,11 @@ def one_line(said: str, most: int | None = None) -> str:
     few = said if most is None else said[: 2 * most]
     line = " ".join("".join(letter if letter.isprintable() else " " for letter in few).split())
     return line if most is None or len(line) <= most else f"{line[: most - 3]}..."
+
+
+def warning(text: str) -> str:
+    """Return a remark that commands print before their advice, and mark."""
+    return WARNING + text
 
 
 def counted(count: int, one: str, many: str | None = None) -> str:
