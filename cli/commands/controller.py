@@ -114,8 +114,8 @@ def run(
     election: "Election",
     on_lost_lease: str | None,
 ) -> None:
-    """Create and delete the machine of each ScheduledMachine, as its provider says. The command runs until
-    you stop it.
+    """Lend hosts and give them back, as their schedules and owners say: open and close plain Nodes, and
+    create and delete Machines of Cluster API. The command runs until you stop it.
 
     If the controller cannot start, it exits with status 1 and a message. Possible causes: there is no
     kubeconfig, the API server does not respond, or the CRD of ScheduledMachine is not installed.

@@ -221,7 +221,7 @@ class ReclaimPolicy:
 
     rejoin_after: Duration | None = prop(
         "How long a reclaimed machine stays out of its cluster. Each repeated reclaim doubles this time, "
-        "up to 24h. Without this field and `rejoin`, it stays out until a user releases it.",
+        "up to 24h. Without this field, `rejoin` or `awayFor`, it stays out until a user releases it.",
         default=None,
     )
     rejoin: Rejoin | None = prop(

@@ -357,7 +357,7 @@ spec:
                 type: object
                 properties:
                   rejoinAfter:
-                    description: How long a reclaimed machine stays out of its cluster. Each repeated reclaim doubles this time, up to 24h. Without this field and `rejoin`, it stays out until a user releases it.
+                    description: How long a reclaimed machine stays out of its cluster. Each repeated reclaim doubles this time, up to 24h. Without this field, `rejoin` or `awayFor`, it stays out until a user releases it.
                     type: string
                     pattern: ^[0-9]{1,8}[smh]$
                     maxLength: 9
