@@ -61,7 +61,7 @@ spec:
         severity: warning
       annotations:
         summary: "A provider in {{ $labels.namespace }} has stopped answering."
-        description: "To list the hosts, run: 5spot status -n {{ $labels.namespace }}"
+        description: "To find the schedule, run: 5spot status -n {{ $labels.namespace }}; to list its hosts: kubectl get sm -o wide -n {{ $labels.namespace }}"
         runbook: docs/runbook.md#fivespotprovidersilent
         runbook_url: docs/runbook.md#fivespotprovidersilent
     - alert: FiveSpotProviderUnreadable
@@ -71,7 +71,7 @@ spec:
         severity: warning
       annotations:
         summary: "Machines in {{ $labels.namespace }} cannot follow their provider: {{ $labels.reason }}."
-        description: "To list the hosts, run: 5spot status -n {{ $labels.namespace }}"
+        description: "To find the schedule, run: 5spot status -n {{ $labels.namespace }}; to list its hosts: kubectl get sm -o wide -n {{ $labels.namespace }}"
         runbook: docs/runbook.md#fivespotproviderunreadable
         runbook_url: docs/runbook.md#fivespotproviderunreadable
     - alert: FiveSpotAgentNotReady
