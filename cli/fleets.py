@@ -1,12 +1,14 @@
 """For commands that read manifests: PATH, `-f` and `-k`, loading, and refusing a fleet with problems."""
 
 import functools
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, Final, cast
 
 import click
 
 from fivespot.adapters.options import F
+from fivespot.cli.output import echo_remarks
 from fivespot.cli.terminal import progress
 from fivespot.core.text import counted, listed
 
@@ -18,6 +20,8 @@ PATH: Final = click.Path(allow_dash=True, readable=False)
 """The shell completes it. The reader reports a path that cannot be read."""
 _KUSTOMIZE: Final = "fivespot.kustomize"
 """Key in `click.Context.meta`: `-k` was given."""
+_ADVICE: Final = "fivespot.advice"
+"""Key in `click.Context.meta`: the lines that `advice_last` holds back."""
 
 
 def kustomize_option(command: F) -> F:
@@ -91,6 +95,25 @@ def file_options(command: F) -> F:
     return cast("F", gathered)
 
 
+@contextmanager
+def advice_last() -> Iterator[None]:
+    """Print what the readers have skipped only at the end of the block, after the command's warnings."""
+    meta = click.get_current_context().meta
+    meta[_ADVICE] = []
+    try:
+        yield
+    finally:
+        echo_remarks(meta.pop(_ADVICE))
+
+
+def _advise(text: str) -> None:
+    ctx = click.get_current_context(silent=True)
+    if ctx is not None and _ADVICE in ctx.meta:
+        ctx.meta[_ADVICE].append(text)
+    else:
+        echo_remarks([text])
+
+
 def load_documents(paths: Sequence[str]) -> tuple[list["Document"], list["Problem"]]:
     """Return the objects of all kinds, and what cannot be read. Name skipped files on standard error."""
     from fivespot.adapters.files.fleet import read_contents  # noqa: PLC0415 - the YAML reader is only needed here
@@ -98,15 +121,15 @@ def load_documents(paths: Sequence[str]) -> tuple[list["Document"], list["Proble
     ctx = click.get_current_context(silent=True)
     with progress("reading manifests"):
         contents = read_contents(paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False))
+    if files := contents.ignored_kustomizations:
+        text = (
+            f"{listed(files)} {'is' if len(files) == 1 else 'are'} not applied, "
+            "so a cluster may get other objects; use -k with the folder of the kustomization that you deploy"
+        )
+        echo_remarks(warnings=[text])
     if files := contents.skipped_files:
         count = counted(len(files), "file that is no manifest", "files that are no manifests")
-        click.echo(f"skipped {count}: {listed(files)}", err=True)
-    if files := contents.ignored_kustomizations:
-        click.echo(
-            f"warning: {listed(files)} {'is' if len(files) == 1 else 'are'} not applied, "
-            "so a cluster may get other objects; use -k with the folder of the kustomization that you deploy",
-            err=True,
-        )
+        _advise(f"skipped {count}: {listed(files)}")
     return contents.documents, contents.problems
 
 
@@ -125,7 +148,7 @@ def load_fleet(paths: Sequence[str], allowed: "AllowedGroups | None" = None) -> 
         fleet = Fleet.from_documents(*load_documents(paths), allowed or DEFAULT_GROUPS)
     if fleet.skipped:
         counts = ", ".join(f"{count} {kind}" for kind, count in fleet.skipped.items())
-        click.echo(f"skipped objects of other kinds: {counts}", err=True)
+        _advise(f"skipped objects of other kinds: {counts}")
     return fleet
 
 

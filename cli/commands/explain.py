@@ -9,14 +9,14 @@ from typing import TYPE_CHECKING, assert_never
 import attrs
 import click
 
-from fivespot.cli.fleets import PATH, file_options, load_fleet, require_sound
+from fivespot.cli.fleets import PATH, advice_last, file_options, load_fleet, require_sound
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import TIME, ZONE, follow_clock, instant_of, present
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
-from fivespot.cli.output import clock, columns, echo_json, instant_or_null, output_option, span
+from fivespot.cli.output import clock, columns, echo_json, echo_remarks, instant_or_null, output_option, span
 from fivespot.cli.simulation.verdicts import verdict_text
 from fivespot.cli.terminal import progress
 from fivespot.cli.trees import tree_as_lines
@@ -34,6 +34,7 @@ from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.explanation import Explanation, explain
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.selection import Selection, UnknownMachine, one_called
+from fivespot.core.tools.simulation.unknown_answers import provider_warnings
 from fivespot.core.tools.views.attention import holdups
 from fivespot.core.tools.views.obstacles import Obstacles
 from fivespot.core.typed_time import TypedTime
@@ -81,18 +82,23 @@ def command(
     computes all answers.
     """
     paths += more_paths
-    if paths:
-        fleet, obstacles = load_fleet(paths, allowed), Obstacles()
-    else:
-        fleet, obstacles = _from_cluster(cluster, selection, allowed, (lease_namespace, lease_name))
-    require_sound(fleet, paths, "explained")
-    try:
-        machine = one_called(fleet, selection.full_names()[0])
-    except UnknownMachine as error:
-        raise click.BadParameter(str(error), param_hint="'MACHINE'") from error
-    neighbours = [it for it in fleet.sharing_host(machine) if it is not machine]
-    fleet = attrs.evolve(fleet, machines=(machine,))
-    when = instant_of(at, "--at", fleet, display_tz=display_tz) if at is not None else present()
+    with advice_last():
+        if paths:
+            fleet, obstacles = load_fleet(paths, allowed), Obstacles()
+        else:
+            fleet, obstacles = _from_cluster(cluster, selection, allowed, (lease_namespace, lease_name))
+        require_sound(fleet, paths, "explained")
+        try:
+            machine = one_called(fleet, selection.full_names()[0])
+        except UnknownMachine as error:
+            raise click.BadParameter(str(error), param_hint="'MACHINE'") from error
+        neighbours = [it for it in fleet.sharing_host(machine) if it is not machine]
+        fleet = attrs.evolve(fleet, machines=(machine,))
+        when = instant_of(at, "--at", fleet, display_tz=display_tz) if at is not None else present()
+        # A cluster's own answers need no computation, and its conditions say what is wrong with them.
+        if paths or at is not None:
+            echo_remarks(warnings=provider_warnings(fleet, through=when))
+        warn_unchecked(obstacles.unchecked)
     explained = explain(
         attrs.evolve(fleet, machines=(machine, *neighbours)), machine.key, when, stored=at is None
     )
@@ -101,7 +107,6 @@ def command(
     warnings = [one_line(f"{each.subject}: {each.message}") for each in found]
     if paths and machine.paused_by:
         warnings.append(f"paused by {machine.paused_by}, so it neither joins nor leaves")
-    warn_unchecked(obstacles.unchecked)
     if output == "json":
         echo_json(_as_json(explained) | {"warnings": warnings})
     else:

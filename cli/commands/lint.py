@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from fivespot.cli.fleets import load_fleet, path_arguments, require_something
+from fivespot.cli.fleets import advice_last, load_fleet, path_arguments, require_something
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import TIME, instant_of
 from fivespot.cli.options.selection import selection_options
@@ -57,18 +57,21 @@ def command(
 
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """
-    whole = load_fleet(paths, allowed)
-    fleet, namespace = selection.of(whole), selection.scope()
-    require_something(fleet, [f"namespace {namespace} of {path}" for path in paths] if namespace else paths)
-    instant = instant_of(at, "--at", fleet)
-    with progress("checking manifests"):
-        # Check all namespaces: machines in two of them may have the same host.
-        findings = [finding for finding in lint(whole, at=instant) if finding.concerns(namespace)]
-    if output == "json":
-        echo_json([_as_json(finding) for finding in findings])
-    else:
-        for line in as_lines(findings, piped=not sys.stdout.isatty()):
-            click.echo(line)
+    with advice_last():
+        whole = load_fleet(paths, allowed)
+        fleet, namespace = selection.of(whole), selection.scope()
+        require_something(
+            fleet, [f"namespace {namespace} of {path}" for path in paths] if namespace else paths
+        )
+        instant = instant_of(at, "--at", fleet)
+        with progress("checking manifests"):
+            # Check all namespaces: machines in two of them may have the same host.
+            findings = [finding for finding in lint(whole, at=instant) if finding.concerns(namespace)]
+        if output == "json":
+            echo_json([_as_json(finding) for finding in findings])
+        else:
+            for line in as_lines(findings, piped=not sys.stdout.isatty()):
+                click.echo(line)
     counts = Counter(finding.level for finding in findings)
     told = ", ".join(counted(counts[level], level.value) for level in Level)
     sound = f"{counted(len(fleet.machines), 'machine')} and {counted(len(fleet.providers), 'provider')}"

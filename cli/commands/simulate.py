@@ -1,6 +1,7 @@
 """`5spot simulate`: what would happen to these machines between two instants."""
 
 import sys
+from collections.abc import Sequence
 from contextlib import nullcontext
 from datetime import timedelta
 from typing import TYPE_CHECKING
@@ -8,26 +9,26 @@ from typing import TYPE_CHECKING
 import click
 
 from fivespot.adapters.options import is_given
-from fivespot.cli.fleets import PATH, load_fleet, path_arguments, require_sound
+from fivespot.cli.fleets import PATH, advice_last, load_fleet, path_arguments, require_sound
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import SPAN, TIME, ZONE, instant_of
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
 from fivespot.cli.options.time_range import range_options, time_range
-from fivespot.cli.output import output_option
+from fivespot.cli.output import echo_remarks, output_option
 from fivespot.cli.simulation.spreadsheet import print_records
-from fivespot.cli.simulation.timelines import print_run, print_script
+from fivespot.cli.simulation.timelines import print_run, remarks_of
 from fivespot.cli.simulation.verdicts import print_verdicts
 from fivespot.cli.terminal import progress
-from fivespot.core.names import PAUSED
-from fivespot.core.text import listed
+from fivespot.core.text import counted, listed, warning
 from fivespot.core.tools.explanation import answers, verdicts
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.selection import Selection, UnknownMachine
 from fivespot.core.tools.simulation.delays import Delays
 from fivespot.core.tools.simulation.run import simulate
+from fivespot.core.tools.simulation.script.events import ScriptEvent
 from fivespot.core.tools.simulation.script.reading import read_script
-from fivespot.core.tools.simulation.unknown_answers import unknown_answers
+from fivespot.core.tools.simulation.unknown_answers import paused_machines, unknown_answers
 from fivespot.core.typed_time import TypedTime
 
 if TYPE_CHECKING:
@@ -137,26 +138,25 @@ def command(
         raise click.UsageError("--script and PATH cannot both be standard input; put one into a file")
     # Refuse a wrong range before a large fleet is read, unless the range depends on the fleet.
     known = None if start.needs_zone or end.needs_zone else time_range(start, end, Fleet(), display_tz)
-    whole = load_fleet(paths, allowed)
-    require_sound(whole, paths, "simulated")
-    fleet = _selected(whole, selection)
-    if paused := [each.key for each in fleet.machines if PAUSED in each.view.metadata.annotations]:
-        _warn((f"the annotation {PAUSED} keeps {listed(paused)} from joining or leaving",))
-    if at is not None:
-        instant = instant_of(at, "--at", fleet, display_tz=display_tz)
-        _warn(unknown_answers(fleet))
-        with progress("simulating"):
-            print_verdicts(verdicts(fleet, instant), answers(fleet, instant), output, display_tz)
-        return
-    begin, until = known or time_range(start, end, fleet, display_tz)
-    delays = Delays(provision=provision_delay, join=join_delay, remove=remove_delay)
-    with nullcontext(()) if script is None else open_script(script) as entries, progress("simulating"):
-        # The same script serves every selection.
-        kept = {it.key for it in fleet.machines} | {it.key for it in fleet.providers}
-        events = [it for it in read_script(entries, whole, begin) if (it.machine or it.target) in kept]
-        run = simulate(fleet, start=begin, end=until, delays=delays, script=events)
-    print_script(run, display_tz)
-    _warn(run.warnings)
+    with advice_last():
+        whole = load_fleet(paths, allowed)
+        require_sound(whole, paths, "simulated")
+        fleet = _selected(whole, selection)
+        if at is not None:
+            instant = instant_of(at, "--at", fleet, display_tz=display_tz)
+            echo_remarks(warnings=paused_machines(fleet) + unknown_answers(fleet, through=instant))
+            with progress("simulating"):
+                print_verdicts(verdicts(fleet, instant), answers(fleet, instant), output, display_tz)
+            return
+        begin, until = known or time_range(start, end, fleet, display_tz)
+        delays = Delays(provision=provision_delay, join=join_delay, remove=remove_delay)
+        with nullcontext(()) if script is None else open_script(script) as entries, progress("simulating"):
+            events, remarks = _selected_events(read_script(entries, whole, begin), fleet)
+            run = simulate(fleet, start=begin, end=until, delays=delays, script=events)
+        if output == "csv" and not run.machines:
+            text = "-o csv has the phases of machines, and PATH has no machine; -o json has the providers"
+            remarks.append(warning(text))
+        echo_remarks([*remarks_of(run, display_tz), *remarks])
     if not is_given("output") and sys.stdout and sys.stdout.isatty():
         output = "calendar"
     if output == "calendar":
@@ -169,8 +169,6 @@ def command(
 
         click.echo(page_of(of_run(run.fleet, run), display_tz))
     elif output == "csv":
-        if not run.machines:
-            _warn(("-o csv has the phases of machines, and PATH has no machine; -o json has the providers",))
         print_records(run)
     else:
         print_run(run, output, display_tz)
@@ -194,6 +192,9 @@ def _selected(whole: Fleet, selection: Selection) -> Fleet:
     return fleet
 
 
-def _warn(warnings: tuple[str, ...]) -> None:
-    for text in warnings:
-        click.echo(f"warning: {text}", err=True)
+def _selected_events(events: Sequence[ScriptEvent], fleet: Fleet) -> tuple[list[ScriptEvent], list[str]]:
+    """Return the events of the selected objects, and a remark if there are others."""
+    kept = {it.key for it in fleet.machines} | {it.key for it in fleet.providers}
+    others = {"/".join(it.target[1:]) for it in events if (it.machine or it.target) not in kept}
+    remark = f"script:  left out the events of {counted(len(others), 'unselected object')}: {listed(others)}"
+    return [it for it in events if (it.machine or it.target) in kept], [remark] if others else []

@@ -10,10 +10,11 @@ import click
 from fivespot.cli.output import clock, columns, hours, span
 from fivespot.cli.simulation.streaming import echo_with_machines, entry_text
 from fivespot.core.instant import format_instant
-from fivespot.core.text import counted
+from fivespot.core.text import counted, warning
 from fivespot.core.tools.simulation.as_json import as_json, story_as_json
 from fivespot.core.tools.simulation.grouping import once_per_group
 from fivespot.core.tools.simulation.results import MachineStory, ProviderStory, Run
+from fivespot.core.tools.simulation.script.events import no_effect
 from fivespot.core.tools.views.timelines import short_cause
 from fivespot.core.zones import zone
 
@@ -36,14 +37,13 @@ def print_run(run: Run, output: str, display_tz: str | None) -> None:
     click.echo("\n".join(_summary(run, display_tz)))
 
 
-def print_script(run: Run, display_tz: str | None) -> None:
-    """Print on standard error when each event of the script happened, or why it had no effect."""
+def remarks_of(run: Run, display_tz: str | None) -> Iterator[str]:
+    """Yield the run's warnings, and the local time of each event of its script."""
+    in_utc = {no_effect(event) for event in run.script if event.ignored}
+    yield from (warning(text) for text in run.warnings if text not in in_utc)
     for event in run.script:
-        text = f"{clock(event.at, zone(display_tz or event.timezone))}  {event}"
-        click.echo(
-            f"warning: {text} has no effect: {event.ignored}" if event.ignored else f"script:  {text}",
-            err=True,
-        )
+        when = clock(event.at, zone(display_tz or event.timezone))
+        yield warning(no_effect(event, when)) if event.ignored else f"script:  {when}  {event}"
 
 
 def _texts(run: Run, render: Callable[[MachineStory], str]) -> Iterator[str]:

@@ -12,12 +12,11 @@ from fivespot.core.agent.config.commands import EntryPattern, origins
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.duration import Duration
-from fivespot.core.api.machine_spec import Rejoin, ScheduleReference
+from fivespot.core.api.machine_spec import Rejoin
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
 from fivespot.core.arguments import require, require_flag
 from fivespot.core.decision.actions import ChangeNode, Create, Decision
 from fivespot.core.decision.decide import decide
-from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.notice import Notice, notice_of
 from fivespot.core.decision.observation import Observation
@@ -29,7 +28,7 @@ from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reclaim.manual import reclaimed
 from fivespot.core.decision.reclaim.request import held, release
 from fivespot.core.decision.want.target import Step, Target, chain
-from fivespot.core.decision.want.verdict import Verdict, verdict_of
+from fivespot.core.decision.want.verdict import Verdict
 from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import require_aware
@@ -295,21 +294,26 @@ def answers(fleet: Fleet, at: datetime) -> tuple[Answer, ...]:
 def _answer(world: World, key: ProviderKey, at: datetime) -> Answer:
     answering = world.providers[key]
     provider = answering.provider
-    reference = ScheduleReference(api_version=provider.api_version, kind=provider.kind, name=provider.name)
-    verdict = verdict_of(Present(answering.view), reference)
+    verdict = answering.verdict
+    since = world.providers.since(key, at) if answering.logic is not None else verdict.last_transition
     ready = condition(answering.status.conditions, reasons.READY) if answering.logic is not None else None
     return Answer(
         kind=provider.kind,
         namespace=provider.namespace,
         name=provider.name,
         at=at,
-        verdict=verdict,
+        verdict=_begun(verdict, since),
         decided_by=(ready.reason if ready is not None else None) or STORED,
-        since=world.providers.since(key, at) if answering.logic is not None else verdict.last_transition,
+        since=since,
         timezone=world.providers.timezone(key),
         machines=len(world.references.get(key, ())),
         why=(ready.message if ready is not None else None) or "",
     )
+
+
+def _begun(verdict: Verdict, since: datetime | None) -> Verdict:
+    """Return the verdict with its real start. A computed status has the instant of the question there."""
+    return attrs.evolve(verdict, last_transition=since) if verdict.resolved else verdict
 
 
 def _world(fleet: Fleet, at: datetime, *, stored: bool) -> World:
@@ -339,7 +343,8 @@ def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation
     computed = answering.logic is not None and bool(answering.flips)
     since = world.providers.since(place.provider, world.now) if computed else found.since
     zone = world.providers.timezone(place.provider)
-    return attrs.evolve(found, since=since, computed=computed, timezone=zone)
+    verdict = _begun(found.verdict, since) if computed else found.verdict
+    return attrs.evolve(found, verdict=verdict, since=since, computed=computed, timezone=zone)
 
 
 def _without_node(found: Explanation) -> Explanation:

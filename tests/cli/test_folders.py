@@ -63,7 +63,7 @@ def test_broken_file_that_names_our_kind_is_an_error(repo: Path, name: str, data
 
 
 def test_kustomization_without_k_gives_a_warning(repo: Path) -> None:
-    assert f"warning: {repo}/kustomization.yaml is not applied" in run("simulate", repo).err
+    assert f"Warning: {repo}/kustomization.yaml is not applied" in run("simulate", repo).err
 
 
 @pytest.mark.slow

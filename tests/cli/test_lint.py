@@ -50,7 +50,8 @@ def test_schedule_that_is_never_active_is_a_warning(tmp_path: Path) -> None:
 def test_range_of_hours_is_a_note(tmp_path: Path) -> None:
     done = run("lint", "--strict", written(tmp_path, builders.scheduled_machine(), builders.time_based()))
     assert done.status == 0
-    assert "'9-17': the last hour is included: 9-17 ends at 17:59:59" in one_line(done.out, ": note: ")
+    assert "'9-17': the last hour is included: 9-17 ends at 17:59:59" in one_line(done.out, "hoursOfDay")
+    assert "0 warnings" in done.err
 
 
 def test_malformed_override_is_a_warning(tmp_path: Path) -> None:
@@ -148,3 +149,12 @@ def test_namespace_selects_the_findings(tmp_path: Path) -> None:
     broken = builders.changed(builders.scheduled_machine(priority="high"), {"metadata.namespace": "lab"})
     path = written(tmp_path, builders.time_based(), builders.scheduled_machine(), broken)
     assert [run("lint", path, "-n", name).status for name in ("default", "lab")] == [0, 1]
+
+
+def test_schedule_without_timezone_gets_only_a_note(tmp_path: Path) -> None:
+    windows = [{"days": ["mon-sun"], "start": "19:00", "end": "07:00"}]
+    for zone, notes in (({}, 1), ({"timezone": None}, 1), ({"timezone": "UTC"}, 0)):
+        nights = builders.provider("TimeBasedSpotSchedule", "nights", windows=windows, **zone)
+        done = run("lint", written(tmp_path, nights, builders.scheduled_machine()))
+        assert done.out.count("note: TimeBasedSpotSchedule default/nights: spec.timezone: not set") == notes
+        assert "0 warnings" in done.err

@@ -251,7 +251,7 @@ def test_output_of_kubectl_can_be_piped_in(form: str) -> None:
     text = DUMP.read_text() if form == "yaml" else json.dumps(yaml.safe_load(DUMP.read_text()))
     done = process("simulate", "--from", "2026-11-30T11:05:00Z", "--to", "5h", "-", stdin=text)
     assert done.status == 0
-    assert done.err.startswith("warning: TimeBasedSpotSchedule floor-3/nights is missing")
+    assert done.err.startswith("Warning: TimeBasedSpotSchedule floor-3/nights is missing")
     assert [line.split()[0] for line in lines(done.out, " up, ")] == [
         *("floor-1/desk-11", "floor-2/desk-21", "floor-3/desk-31"),
         *("floor-4/desk-41", "floor-4/desk-42", "floor-4/desk-43"),

@@ -90,9 +90,11 @@ def _no_answer(reason: str, message: str, stale_since: datetime | None = None) -
 def _of_status(provider: ProviderView, name: str) -> Verdict:
     status = provider.status or {}
     active = status.get("active")
-    if not isinstance(active, bool):
-        return _no_answer(reasons.STATUS_ACTIVE_MISSING, messages.provider_without_answer(name))
     fault = _not_ready(status)
+    if not isinstance(active, bool):
+        # A provider that has never had an answer may still say why, such as a cycle of references.
+        text = messages.provider_not_ready(name, fault) if fault else messages.provider_without_answer(name)
+        return _no_answer(reasons.STATUS_ACTIVE_MISSING, text)
     if fault is not None:
         return _no_answer(reasons.PROVIDER_NOT_READY, messages.provider_not_ready(name, fault))
     if provider.stale:

@@ -5,20 +5,15 @@ from datetime import datetime, timedelta
 from itertools import takewhile
 from typing import Final
 
-from fivespot.core.api import reasons
 from fivespot.core.instant import format_instant
 from fivespot.core.provider.composite import Composite
-from fivespot.core.provider.nesting import refusal_of
 from fivespot.core.schedule.gaps import SHORT_GAP, gap_effect
 from fivespot.core.tools.fleet import Fleet, Provider
 from fivespot.core.tools.simulation.periods import periods
 from fivespot.core.tools.simulation.schedules import Providers
+from fivespot.core.tools.simulation.unknown_answers import nesting_fault
 
 _AHEAD: Final = timedelta(days=7)
-_REMEDIES: Final = {
-    reasons.REFERENCE_CYCLE: "remove the last of these references",
-    reasons.REFERENCES_TOO_DEEP: "move members of the lower composites into higher ones",
-}
 
 
 def composite_pitfalls(
@@ -31,9 +26,8 @@ def composite_pitfalls(
         if not isinstance(logic, Composite):
             continue
         field = f"spec.{logic.operator}"
-        if refusal := refusal_of(logic.references, providers.members(provider.namespace)):
-            effect = "it never has an answer, and its machines stay as they are"
-            yield provider, field, f"{effect}: {refusal.message}; {_REMEDIES[refusal.reason]}"
+        if fault := nesting_fault(providers, provider.key):
+            yield provider, field, f"it never has an answer, and its machines stay as they are: {fault}"
         elif at is not None and provider.key in used and (text := _first_gap(providers, provider, at)):
             yield provider, field, text
 

@@ -96,6 +96,10 @@ class Finding:
 
 
 _ORDER: Final = tuple(Level)
+_NO_TIMEZONE: Final = (
+    "not set, so all times and dates are in UTC, not in the local time of the hosts; "
+    "write their zone, such as America/New_York, or UTC"
+)
 
 
 def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
@@ -150,6 +154,8 @@ def _advice(
 def _schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
     for provider in fleet.providers:
         if provider.kind in SCHEDULE_KINDS:
+            if provider.body["spec"].get("timezone") is None:
+                yield _advice(provider, "spec.timezone", None, _NO_TIMEZONE, Level.NOTE)
             ending = _ending(provider, at) if at is not None else None
             if ending is not None:
                 yield ending

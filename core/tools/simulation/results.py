@@ -244,7 +244,8 @@ class Run:
     """The outcome of a simulation over the half-open range from `start` to `end`.
 
     Attributes:
-        warnings: a sentence for each provider that is missing, or whose answer cannot be computed.
+        warnings: a sentence for each provider that has no answer or cannot be computed, each pause, and each
+            event of the script that has no effect.
         script: the events of the script, in order of time.
         fleet: the fleet that was simulated.
     """
@@ -290,6 +291,7 @@ class Run:
         """Return a dict for each phase of each machine, as `pandas.DataFrame` and `csv.DictWriter` take it.
 
         The keys are `records.FIELDS`, and `labels.KEY` for each label that a machine of the run has.
+        A record is a whole phase, which may last several days.
         """
         return list(records_of(self))
 

@@ -16,6 +16,7 @@ from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown
 from fivespot.core.decision.observation import ProviderView
+from fivespot.core.decision.want.verdict import Verdict, verdict_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.provider.answer import Logic, Members
 from fivespot.core.provider.forecast import Forecast
@@ -36,6 +37,7 @@ class SimulatedProvider:
 
     Attributes:
         logic: of its spec; None for a kind whose answer only its own controller can compute.
+        refusal: why its spec is invalid; empty if it is valid.
         wake_at: when to compute the answer again, None for never.
         flips: every instant at which `active` changed, with the new value; None while it is unknown.
         outages: the outages of a script that last now. During one, the provider cannot be read.
@@ -44,6 +46,7 @@ class SimulatedProvider:
 
     provider: Provider
     logic: Logic | None = None
+    refusal: str = ""
     status: ProviderStatus = attrs.field(factory=ProviderStatus)
     generation: int = 1
     wake_at: datetime | None = None
@@ -67,6 +70,13 @@ class SimulatedProvider:
         return self._view
 
     @property
+    def verdict(self) -> Verdict:
+        """Its published answer, as a machine reads it."""
+        own = self.provider
+        reference = ScheduleReference(api_version=own.api_version, kind=own.kind, name=own.name)
+        return verdict_of(Present(self.view), reference)
+
+    @property
     def schedule(self) -> Schedule | None:
         """The compiled schedule; None for kinds that have none."""
         return self.logic.schedule if isinstance(self.logic, Timed) else None
@@ -76,11 +86,16 @@ class SimulatedProvider:
         """The providers whose answers it combines."""
         return self.logic.references if self.logic is not None else ()
 
+    @property
+    def member_keys(self) -> list[ProviderKey]:
+        """The keys of its `references`, also of those that do not exist."""
+        return [(it.kind, self.provider.namespace, it.name) for it in self.references]
+
     def advance(self, now: datetime, members: Members) -> bool:
         """Publish the answer for `now`. Return whether the published status changed."""
         disturbed, self.disturbed = self.disturbed, False
         if self.logic is None:
-            self._note(now, answer_in(self.view.status))
+            self._note(now, self.verdict.active)
             return disturbed
         made = publish(self.logic, members, self.generation, self.status, now)
         self.wake_at = made.wake_at
@@ -211,9 +226,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         return list(placed)
 
     def _members_of(self, key: ProviderKey) -> list[ProviderKey]:
-        found = self._answering[key].references
-        keys = [(reference.kind, key[1], reference.name) for reference in found]
-        return [member for member in keys if member in self._answering]
+        return [member for member in self._answering[key].member_keys if member in self._answering]
 
 
 def answering(provider: Provider) -> SimulatedProvider:
@@ -222,12 +235,12 @@ def answering(provider: Provider) -> SimulatedProvider:
     status = body.get("status")
     generation = (body.get("metadata") or {}).get("generation") or 1
     known = status if isinstance(status, Mapping) else None
-    kind = BY_KIND.get(provider.kind)
+    kind, refusal = BY_KIND.get(provider.kind), ""
     try:
         logic = kind.read(body.get("spec") or {}) if kind is not None else None
-    except InvalidSpec:
+    except InvalidSpec as error:
         # A cluster stores some invalid specs, such as an unknown time zone. The stored status says so.
-        logic = None
+        logic, refusal = None, str(error)
     if logic is not None and logic.query is not None:
         # A simulation sends no queries.
         logic = None
@@ -235,6 +248,7 @@ def answering(provider: Provider) -> SimulatedProvider:
         provider=provider,
         view=ProviderView(generation=generation, status=known),
         logic=logic,
+        refusal=refusal,
         status=stored_status(known) if logic is not None else ProviderStatus(),
         generation=generation,
     )

@@ -2,43 +2,120 @@
 
 from collections import Counter
 from collections.abc import Collection, Iterator
+from datetime import datetime
+from typing import Final
 
+from fivespot.core.api import reasons
+from fivespot.core.instant import NO_END, format_instant
+from fivespot.core.names import PAUSED
+from fivespot.core.provider.composite import Composite
+from fivespot.core.provider.manual import Manual
+from fivespot.core.provider.nesting import refusal_of
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.simulation.plain_nodes import awaits_absence
-from fivespot.core.tools.simulation.schedules import ProviderKey, Providers, answer_in
+from fivespot.core.tools.simulation.schedules import ProviderKey, Providers, SimulatedProvider
+
+_REMEDIES: Final = {
+    reasons.REFERENCE_CYCLE: "remove the last of these references",
+    reasons.REFERENCES_TOO_DEEP: "move members of the lower composites into higher ones",
+}
 
 
-def unknown_answers(fleet: Fleet, scripted: Collection[ProviderKey] = ()) -> tuple[str, ...]:
-    """Return a warning for each pause, and each needed provider that is neither computed nor `scripted`."""
+def unknown_answers(
+    fleet: Fleet, scripted: Collection[ProviderKey] = (), *, through: datetime = NO_END
+) -> tuple[str, ...]:
+    """Return the warnings of `provider_warnings`, and one for each paused Cluster."""
+    return (*provider_warnings(fleet, scripted, through=through), *_pauses(fleet))
+
+
+def provider_warnings(
+    fleet: Fleet, scripted: Collection[ProviderKey] = (), *, through: datetime = NO_END
+) -> Iterator[str]:
+    """Yield a warning for each needed provider that has no answer, or is neither computed nor `scripted`.
+
+    `through` is the last instant that needs an answer. In a fleet without machines, all providers are needed.
+    """
     providers = Providers(fleet.providers)
     counts = Counter(key for machine in fleet.machines if (key := machine.provider_key) is not None)
-    users = {key: {counted(count, "machine")} for key, count in counts.items()} or {
-        key: set() for key in providers
-    }
-    pending = list(users)
-    while pending:
-        key = pending.pop()
-        for reference in providers[key].references if key in providers else ():
-            member = (reference.kind, key[1], reference.name)
-            if member not in users:
-                pending.append(member)
-            users.setdefault(member, set()).add(f"{key[0]}/{key[2]}")
-    found = []
-    for key in sorted(users):
+    roots, abstentions = set(counts or providers), _abstentions(providers)
+    for key, composites in sorted(_needed(providers, roots).items()):
         label = f"{key[0]} {key[1]}/{key[2]}"
         if key not in providers:
-            found.append(
-                f"{label} is missing, so there is no answer for {listed(users[key])}; "
+            yield (
+                f"{label} is missing, so there is no answer{_for(counts[key], composites)}; "
                 "add its manifest, or export all kinds with `kubectl get fivespot -A -o yaml`"
             )
         elif providers[key].logic is None and key not in scripted:
-            active = answer_in(providers[key].view.status)
-            effect = "it has no answer" if active is None else "its stored status counts for the whole time"
-            found.append(
-                f"{label} cannot be computed, so {effect}; a script of `5spot simulate` can give its answers"
-            )
-    return (*found, *_pauses(fleet))
+            yield f"{label} {_not_computed(providers[key])}"
+        # Each composite above a fault has that fault, too, so the top one is enough.
+        elif key in roots and (fault := nesting_fault(providers, key)):
+            yield f"{label} never has an answer{_for(counts[key], ())}: {fault}"
+        elif key in abstentions and abstentions[key] <= through:
+            dependent = [it for it in composites if not _is_first_of(providers[it])]
+            if counts[key] or dependent or not composites:
+                yield (
+                    f"{label} abstains from {format_instant(abstentions[key])}, and then has no answer"
+                    f"{_for(counts[key], dependent)}; use `then: Abstain` only in firstOf, "
+                    "before a schedule that always answers"
+                )
+
+
+def nesting_fault(providers: Providers, key: ProviderKey) -> str:
+    """Return cause and remedy if a provider's members form a cycle or are nested too deeply; else empty."""
+    refusal = refusal_of(providers[key].references, providers.members(key[1]))
+    return f"{refusal.message}; {_REMEDIES[refusal.reason]}" if refusal else ""
+
+
+def _needed(providers: Providers, roots: Collection[ProviderKey]) -> dict[ProviderKey, set[ProviderKey]]:
+    """Return the roots and all providers below them, each with the composites that refer to it."""
+    users: dict[ProviderKey, set[ProviderKey]] = {key: set() for key in roots}
+    pending = list(users)
+    while pending:
+        key = pending.pop()
+        for member in providers[key].member_keys if key in providers else ():
+            if member not in users:
+                pending.append(member)
+            users.setdefault(member, set()).add(key)
+    return users
+
+
+def _for(machines: int, composites: Collection[ProviderKey]) -> str:
+    users = {f"{kind}/{name}" for kind, _, name in composites}
+    if machines:
+        users.add(counted(machines, "machine"))
+    return f" for {listed(users)}" if users else ""
+
+
+def _not_computed(provider: SimulatedProvider) -> str:
+    verdict = provider.verdict
+    effect = "its stored status counts for the whole time" if verdict.resolved else "it has no answer"
+    if provider.refusal:
+        return f"cannot be computed, so {effect}: {provider.refusal}"
+    cause = f" ({verdict.message})" if provider.view.status and not verdict.resolved else ""
+    return f"cannot be computed, so {effect}{cause}; a script of `5spot simulate` can give its answers"
+
+
+def _abstentions(providers: Providers) -> dict[ProviderKey, datetime]:
+    """Return from when providers abstain. `firstOf` does when all its members do."""
+    found: dict[ProviderKey, datetime] = {}
+    for key in providers.members_first():
+        logic, members = providers[key].logic, providers[key].member_keys
+        if isinstance(logic, Manual) and logic.until is not None and logic.then is None:
+            found[key] = logic.until
+        elif _is_first_of(providers[key]) and all(it in found for it in members):
+            found[key] = max(found[it] for it in members)
+    return found
+
+
+def _is_first_of(provider: SimulatedProvider) -> bool:
+    return isinstance(provider.logic, Composite) and provider.logic.operator == "firstOf"
+
+
+def paused_machines(fleet: Fleet) -> tuple[str, ...]:
+    """Return a warning if machines have the annotation for a pause."""
+    paused = [it.key for it in fleet.machines if PAUSED in it.view.metadata.annotations]
+    return (f"the annotation {PAUSED} keeps {listed(paused)} from joining or leaving",) if paused else ()
 
 
 def unknown_absences(fleet: Fleet) -> tuple[str, ...]:

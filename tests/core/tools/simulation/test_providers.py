@@ -146,3 +146,10 @@ def test_composite_is_shown_in_the_zone_of_its_schedules() -> None:
 
     assert zone_with("Asia/Tokyo") == "Asia/Tokyo"
     assert zone_with("Asia/Tokyo", "Europe/Berlin") == "UTC"
+
+
+def test_last_transition_is_the_start_of_the_answer() -> None:
+    for schedule, since in ((nights("s"), NOON - timedelta(hours=14)), (manual("s", active=True), None)):
+        fleet = Fleet.from_documents([machine_on(schedule["kind"], "s"), schedule])
+        for found in (explain(fleet, "desk-1", NOON), *answers(fleet, NOON)):
+            assert (found.verdict.last_transition, found.since) == (since, since)
