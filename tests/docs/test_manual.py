@@ -122,7 +122,7 @@ def test_pages_in_messages_of_releases_keep_their_paths():
         ("keep a floor out tonight", "5spot override -l floor=2 off --until"),
         ("write a Job that survives", "podFailurePolicy"),
         ("find why a host is out", "5spot explain"),
-        ("upgrade", "| installation | upgrade |"),
+        ("upgrade", "pipx install --force"),
         ("roll back", "helm rollback"),
     ],
 )

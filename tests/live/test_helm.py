@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 from fivespot._version import VERSION
-from tests.docs.sections import bash, blocks, environment_with, script
+from tests.docs.sections import bash, blocks, commands, environment_with, script
 from tests.live import managed, product
 from tests.live.installed import ACCOUNTS
 from tests.live.product import ROOT, World, machine
@@ -90,7 +90,9 @@ def identities(world: World) -> dict[str, object]:
     ids=["helm3", "helm4"],
     indirect=True,
 )
-def test_machines_outlive_upgrade_and_uninstall(plane: ControlPlane, follow: Follow, tmp_path: Path) -> None:
+def test_machines_outlive_upgrade_and_uninstall(
+    plane: ControlPlane, follow: Follow, shell: Shell, tmp_path: Path
+) -> None:
     crds.install(plane)
     remove_field(tmp_path / CRD, "priority")
     follow("installing.md", "With Helm")
@@ -121,7 +123,7 @@ def test_machines_outlive_upgrade_and_uninstall(plane: ControlPlane, follow: Fol
         # Without a kubelet, nothing else stops the processes of the deleted Deployments.
         world.controller.stop()
         world.provider.stop()
-        follow("uninstalling.md", "With Helm")
+        shell(commands("uninstalling.md", "With Helm")[0])
         assert world.get("5spot-system", "deployment") == []
         assert identities(world) == before
 

@@ -21,6 +21,7 @@ from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.core import names
 from fivespot.core.api import reasons
 from fivespot.core.provider.kinds import PROVIDER_KINDS
+from tests.docs.sections import section
 from tests.releases.printed import ORDER
 from tests.releases.rollback import CONTROLLERS, added, crds_in, names_in, recorded
 from tests.releases.stored import AGE, objects_of
@@ -34,13 +35,13 @@ from tests.support.site.virtual_time import VirtualClock, run_virtually
 pytestmark = pytest.mark.xdist_group("rollback")
 
 HEADINGS = {
-    "161a7c0": "Back to the first release",
-    "3cd6df6": "Back to 0.1.0",
-    "16b439c": "Back to 0.2.0",
-    "a92d013": "Back to 0.3.0",
-    "02f304d": "Back to 0.4.0",
+    "161a7c0": ("../CHANGELOG.md", "Back to the first release"),
+    "3cd6df6": ("../CHANGELOG.md", "Back to 0.1.0"),
+    "16b439c": ("../CHANGELOG.md", "Back to 0.2.0"),
+    "a92d013": ("upgrading.md", "Back to 0.3.0"),
+    "02f304d": ("upgrading.md", "Back to 0.4.0"),
 }
-"""The part of "Rolling back" that leads from the successor of a release back to it."""
+"""Page and heading of the steps that lead from the successor of a release back to it."""
 
 ONLY_READ = {
     names.DRAIN,
@@ -77,9 +78,7 @@ SURVIVES = {
 
 def _has_step(name: str, release: str) -> bool:
     """Whether the steps back to a release name a key, or the path of a field."""
-    page = (ROOT / "docs/upgrading.md").read_text(encoding="utf-8").partition("\n## Rolling back\n")[2]
-    steps = page.partition(f"\n### {HEADINGS[release]}\n")[2].partition("\n##")[0]
-    return f"`{name.split(' ', 1)[-1]}`" in steps
+    return f"`{name.split(' ', 1)[-1]}`" in section(*HEADINGS[release])
 
 
 @functools.cache
@@ -93,7 +92,7 @@ def _additions() -> dict[str, set[str]]:
 @pytest.mark.parametrize("release", ORDER)
 def test_each_added_name_survives_or_has_a_step(release: str) -> None:
     left = {name for name in _additions()[release] if not _has_step(name, release)}
-    advice = f'write a step below "{HEADINGS[release]}" in docs/upgrading.md, or see rollback/README.md'
+    advice = f"write a step in {HEADINGS[release]}, or see rollback/README.md"
     assert left - ONLY_READ - SURVIVES.keys() == set(), advice
 
 
