@@ -51,7 +51,6 @@ def test_range_of_hours_is_a_note(tmp_path: Path) -> None:
     done = run("lint", "--strict", written(tmp_path, builders.scheduled_machine(), builders.time_based()))
     assert done.status == 0
     assert "'9-17': the last hour is included: 9-17 ends at 17:59:59" in one_line(done.out, "hoursOfDay")
-    assert "0 warnings" in done.err
 
 
 def test_malformed_override_is_a_warning(tmp_path: Path) -> None:

@@ -2,7 +2,6 @@
 
 import asyncio
 import os
-import re
 import sys
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
@@ -11,7 +10,12 @@ from pathlib import Path
 import pytest
 import yaml
 
+from fivespot.adapters.apiserver.deleting import delete
+from fivespot.adapters.apiserver.world import ApiTarget
+from fivespot.core.names import FINALIZER
+from tests.docs.sections import blocks
 from tests.releases.stored import restore
+from tests.support import builders
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.faults import Answer, Cut
 from tests.support.site.scenario import install, run
@@ -72,16 +76,21 @@ def test_provider_writes_each_answer_once_despite_faults(tmp_path: Path) -> None
 
 @pytest.mark.quick(0)
 def test_recipe_simulates_the_fleet_of_a_cluster(tmp_path: Path) -> None:
-    page = (ROOT / "docs" / "library.md").read_text()
-    (recipe,) = re.findall(r"### A live fleet.*?```python\n(.*?)```", page, re.DOTALL)
+    (recipe,) = blocks("library.md", "A live fleet", "python")
 
     async def scenario() -> None:
         async with fake_api() as server:
             install(server)
             restore("16b439c", server, server)
+            leaving = builders.scheduled_machine("leaving")
+            leaving["metadata"]["finalizers"] = [FINALIZER]
+            server.create(leaving["apiVersion"], "scheduledmachines", leaving, "ns")
+            kind = server.world.kinds.find("5spot.finos.org", "v1beta1", "scheduledmachines")
+            delete(server.world, ApiTarget(kind=kind, version="v1beta1", namespace="ns", name="leaving"), {})
             async with python(server, tmp_path, "-c", recipe) as program:
                 printed = (await program.communicate())[0].decode()
             assert (program.returncode, server.writes) == (0, [])
             assert {"ns/active 168", "ns/noticed 14", "ns/held 0"} <= set(printed.splitlines())
+            assert "ns/leaving 0\n" in printed
 
     run(scenario())

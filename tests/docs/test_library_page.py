@@ -1,14 +1,36 @@
-"""The programs of docs/library.md run as they are written."""
+"""Each Python example of the manual runs as it is written, on the file that its page names."""
 
+import re
+import shlex
+import shutil
 from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 
-from tests.cli.running import ROOT, written
+from fivespot.core.names import FINALIZER
+from tests.cli.running import EXAMPLES, ROOT, manifests, run
 from tests.docs import pages
-from tests.docs.sections import blocks
-from tests.support import builders
+from tests.docs.sections import blocks, commands, section
+
+UNIT_TEST, FREEZE = "A unit test of a schedule", "A unit test of a freeze"
+RUNS = [
+    ("library.md", "Python"),
+    ("library.md", "A report"),
+    ("library.md", "A live fleet"),  # in test_kr8s_examples.py
+    ("library.md", UNIT_TEST),
+    ("library.md", FREEZE),
+    ("library.md", "Deciding"),
+    *[("CONTRIBUTING.md", "A new provider kind")] * 3,  # in tests/core/provider/test_page.py
+]
+"""Page and heading of each example that a test runs."""
+with_and_without_deletion = pytest.mark.parametrize("deleting", [False, True], ids=["as named", "deleting"])
+
+
+@pytest.fixture(autouse=True)
+def _in_an_empty_folder(tmp_path, monkeypatch) -> None:
+    monkeypatch.chdir(tmp_path)
 
 
 def _run(program: str) -> dict[str, Any]:
@@ -17,45 +39,110 @@ def _run(program: str) -> dict[str, Any]:
     return names
 
 
-def _write_fleet(folder: Path, end: str = "07:00") -> None:
-    window = {"days": ["mon-sun"], "start": "19:00", "end": end}
-    nights = builders.provider("TimeBasedSpotSchedule", "nights", timezone="Europe/London", windows=[window])
-    desks = [builders.scheduled_machine(f"desk-{n}") for n in range(4)]
-    for desk, floor in zip(desks, "223", strict=False):
-        desk["metadata"]["labels"] = {"floor": floor}
-    written(folder, nights, *desks)
+def _named_by(heading: str) -> tuple[str, str]:
+    """Return page and heading of the first link in a section of the library's page."""
+    page, anchor = re.findall(r"\]\(([\w-]+\.md)#([\w-]+)\)", section("library.md", heading))[0]
+    return page, anchor.replace("-", " ").capitalize()
 
 
-def test_first_program_prints_the_changes(monkeypatch, capsys) -> None:
-    monkeypatch.chdir(ROOT)
-    _run(pages.blocks((ROOT / "docs" / "library.md").read_text(), "python")[0])
-    assert "2026-03-02 18:31:15+00:00 floor-2/desk-7 Active " in capsys.readouterr().out
+def _yaml_of(*headings: str) -> str:
+    return "---\n".join(blocks(*_named_by(heading), "yaml")[0] for heading in headings)
 
 
-@pytest.mark.quick(0)
-def test_report_has_the_hours_of_each_floor(tmp_path, monkeypatch, capsys) -> None:
-    monkeypatch.chdir(tmp_path)
-    _write_fleet(tmp_path)
-    _run(*blocks("library.md", "A report", "python"))
-    rows = dict(line.split() for line in capsys.readouterr().out.splitlines()[1:-1])
-    desk = 7 * 12 - 7 * 75 / 3600  # each evening, a join takes 75 seconds
-    assert {floor: float(hours) for floor, hours in rows.items()} == pytest.approx(
-        {"2": 2 * desk, "3": desk, "NaN": desk}
-    )
+def _save(text: str, *, deleting: bool = False, path: Path = Path("fleet.yaml")) -> None:
+    """Write manifests. `deleting` adds a machine like the first one, which is being deleted."""
+    if deleting:
+        machine = next(it for it in yaml.safe_load_all(text) if it and it["kind"] == "ScheduledMachine")
+        machine["metadata"].update(
+            name="old", deletionTimestamp="2026-03-01T00:00:00Z", finalizers=[FINALIZER]
+        )
+        if "node" in machine["spec"]:
+            machine["spec"]["node"]["name"] = "old"
+        else:
+            machine["spec"]["infrastructureSpec"]["spec"]["address"] = "192.0.2.99"
+        text += f"---\n{manifests(machine)}"
+    path.write_text(text)
 
 
-@pytest.mark.parametrize(("end", "failures"), [("07:00", 0), ("13:00", 2), ("25:61", 2)])
-def test_unit_tests_pass_only_for_a_right_schedule(tmp_path, monkeypatch, end, failures) -> None:
-    monkeypatch.chdir(tmp_path)
-    _write_fleet(tmp_path, end)
-    names = _run(*blocks("library.md", "A unit test of a schedule", "python"))
+def _failures(heading: str) -> int:
+    names = _run(*blocks("library.md", heading, "python"))
     tests, failed = [test for name, test in names.items() if name.startswith("test_")], 0
+    assert tests
     for test in tests:
         try:
             test()
         except (AssertionError, ValueError):
             failed += 1
-    assert (len(tests), failed) == (3, failures)
+    return failed
+
+
+def test_each_python_example_has_a_run() -> None:
+    found = []
+    for page in pages.PAGES:
+        text = page.read_text()
+        for fence in re.finditer(r"(?im)^ *``` ?py", text):
+            headings = re.findall(r"(?m)^#+ (.*)", pages.prose(text[: fence.start()]))
+            found.append((page.name, headings[-1]))
+    assert sorted(found) == sorted(RUNS), "write a test that runs the example, and add it to RUNS"
+
+
+@with_and_without_deletion
+def test_first_program_prints_the_changes(capsys, deleting) -> None:
+    path = shutil.copytree(EXAMPLES, Path("deploy/examples")) / "trading-floor.yaml"
+    _save(path.read_text(), deleting=deleting, path=path)
+    _run(pages.blocks((ROOT / "docs" / "library.md").read_text(), "python")[0])
+    printed = capsys.readouterr().out
+    assert "2026-03-02 18:31:15+00:00 floor-2/desk-7 Active " in printed
+    assert ("/old deleted" in printed) is deleting
+
+
+def _report(capsys) -> dict[str, float]:
+    _run(*blocks("library.md", "A report", "python"))
+    rows = map(str.split, capsys.readouterr().out.splitlines()[1:-1])
+    return {floor: round(float(hours)) for floor, hours in rows}
+
+
+@pytest.mark.quick(0)
+@with_and_without_deletion
+def test_report_has_the_hours_of_each_floor(capsys, deleting) -> None:
+    source = _named_by("A report")
+    Path("hosts.csv").write_text(blocks(*source, "csv")[0])
+    command, _, file = commands(*source)[0].partition(" > ")
+    _save(run(*shlex.split(command)[1:]).out, deleting=deleting, path=Path(file))
+    assert _report(capsys) == {"1": 108, "2": 108}
+
+
+@pytest.mark.quick(0)
+def test_report_counts_machines_without_a_floor(capsys) -> None:
+    _save(_yaml_of(UNIT_TEST))
+    assert _report(capsys) == {"NaN": 108}
+
+
+@with_and_without_deletion
+def test_unit_tests_pass_on_their_files(deleting) -> None:
+    _save(_yaml_of(UNIT_TEST), deleting=deleting)
+    assert _failures(UNIT_TEST) == 0
+    follows = (
+        "kind: TimeBasedSpotSchedule, name: nights",
+        "kind: CompositeSpotSchedule, name: nights-without-freeze",
+    )
+    _save(_yaml_of(UNIT_TEST, FREEZE).replace(*follows, 1), deleting=deleting)
+    assert (_failures(UNIT_TEST), _failures(FREEZE)) == (0, 0)
+
+
+@pytest.mark.parametrize(
+    ("headings", "right", "wrong", "failures"),
+    [
+        ([UNIT_TEST], "Schedule, name: nights", "Schedule, name: night", 2),
+        ([UNIT_TEST], '"19:00", end: "07:00"', '"19:00", end: "13:00"', 2),
+        ([UNIT_TEST], '"19:00"', '"25:61"', 3),
+        ([UNIT_TEST, FREEZE], "Schedule, name: no-freeze", "Schedule, name: no-frieze", 1),
+        ([UNIT_TEST, FREEZE], "2027-12-20/", "2027-12-21/", 1),
+    ],
+)
+def test_unit_tests_fail_for_a_mistake(headings, right, wrong, failures) -> None:
+    _save(_yaml_of(*headings).replace(right, wrong))
+    assert _failures(headings[-1]) == failures
 
 
 def test_decisions_are_those_that_the_page_asserts() -> None:

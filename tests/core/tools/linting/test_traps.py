@@ -32,7 +32,7 @@ def findings(*documents: Manifest, at: datetime = AT) -> list[Finding]:
 
 def windows(*written: str, name: str = "nights", **spec: Any) -> Manifest:
     listed = [{"days": [days], "start": start, "end": end} for days, start, end in map(str.split, written)]
-    return builders.provider("TimeBasedSpotSchedule", name, windows=listed, **spec)
+    return builders.provider("TimeBasedSpotSchedule", name, windows=listed, **{"timezone": "UTC", **spec})
 
 
 def on_date(**override: Any) -> Manifest:
