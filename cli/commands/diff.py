@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 import attrs
 import click
 
+from fivespot.adapters.files.collector import without_garbage_collection
 from fivespot.adapters.streams import drop_output
 from fivespot.cli.fleets import load_documents, path_arguments, require_no_problems, require_sound
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
@@ -19,7 +20,7 @@ from fivespot.cli.options.instants import ZONE, follow_clock
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
 from fivespot.cli.options.time_range import range_options, time_range
-from fivespot.cli.output import echo_json, output_option
+from fivespot.cli.output import echo_json, echo_remarks, output_option
 from fivespot.cli.terminal import console, folded_text, progress, terminal_width
 from fivespot.cli.views.difference import as_json, as_markdown, as_text
 from fivespot.cli.views.words import warn_unchecked
@@ -32,7 +33,8 @@ from fivespot.core.tools.doctor.checks import warning
 from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Document, Fleet
 from fivespot.core.tools.selection import Selection
 from fivespot.core.tools.views.applying import applied, applied_pauses, in_namespace, namespaces_of
-from fivespot.core.tools.views.difference import Difference, compare, edited_specs, shared_hosts
+from fivespot.core.tools.views.difference import Difference, compare, shared_hosts
+from fivespot.core.tools.views.edits import edited_fields, edited_specs
 from fivespot.core.tools.views.first_drain import new_nodes, with_first_drains
 from fivespot.core.tools.views.obstacles import Obstacles
 from fivespot.core.typed_time import TypedTime
@@ -109,8 +111,11 @@ def command(
     cluster, and compares it with the result of `kubectl apply` of NEW, as a dry run gives it. It changes
     nothing.
 
-    Exit status, as for `kubectl diff`: 0 if the same machines are lent at the same times, 1 if not, 2 after
-    an error or if the selection matches no machine.
+    The report names each edited field, and each protection that an owner loses. It hides values that may be
+    secrets, such as the files and arguments of a bootstrap spec.
+
+    Exit status, as for `kubectl diff`: 0 if the same machines are lent at the same times, 1 if they may not
+    be, as after an edit of killIfCommands, and 2 after an error or if the selection matches no machine.
     """
     *old_paths, new_path = paths
     if len(old_paths) > 1 or paths == ("-", "-"):
@@ -141,6 +146,8 @@ def command(
         hosts = shared_hosts(everywhere, {each.key for each in new.machines})
         found = attrs.evolve(found, warnings=(*no_leader, *hosts, *found.warnings), guesses=change.guesses)
         warn_unchecked(change.obstacles.unchecked)
+        if kinds := sorted({*change.old.skipped, *change.new.skipped}):
+            echo_remarks([f"edits of these kinds are not listed: {', '.join(kinds)}"])
         try:
             _print(found, output)
         except BrokenPipeError:
@@ -184,6 +191,7 @@ def _sound(fleet: Fleet) -> Fleet:
     return fleet
 
 
+@without_garbage_collection()
 def _from_files(old_path: str, new_path: str, selection: Selection, allowed: AllowedGroups) -> _Change:
     namespace = selection.namespace or DEFAULT_NAMESPACE
     old = _sound(Fleet.from_documents(_placed(_documents(old_path), namespace), allowed=allowed))
@@ -238,7 +246,8 @@ async def _from_cluster(
         if any(each.provider_key not in known for each in new.machines):
             # It may be of a third-party kind that no stored machine uses.
             read = _sound(await with_providers(gateway, new, scopes)).providers
-            new = _joined(new, Fleet(providers=tuple(each for each in read if each.key not in known)))
+            unchanged = [each for each in read if each.key not in known]
+            old, new = (attrs.evolve(it, providers=(*it.providers, *unchanged)) for it in (old, new))
         obstacles = await read_obstacles(gateway, new.machines, *lease)
         nodes, unread = await read_nodes(gateway, new_nodes(old, new))
         obstacles = attrs.evolve(obstacles, unchecked=(*obstacles.unchecked, *unread))
@@ -261,7 +270,7 @@ def _guesses(preview: "Preview", old: Fleet, new: Fleet, allowed: AllowedGroups)
         yield f"the result for {listed(sorted(labels))} is a guess: {why}"
     if preview.unrecorded:
         replaced = applied(preview.unrecorded, old, prune=True, allowed=allowed)
-        if kept := edited_specs(new, replaced):
+        if kept := edited_specs(edited_fields(new, replaced)):
             yield (
                 f"kubectl apply keeps the fields that NEW leaves out of {listed(kept)}, because kubectl has "
                 "recorded no earlier apply; for Flux or another server-side apply, add --server-side"
@@ -284,7 +293,7 @@ def _selected(old: Fleet, new: Fleet, selection: Selection) -> tuple[Fleet, Flee
             raise click.ClickException(
                 "no ScheduledMachine matches, so nothing was compared; check -n and -l"
             )
-        click.echo("warning: no ScheduledMachine was compared; check -n and -l", err=True)
+        echo_remarks(warnings=["no ScheduledMachine was compared; check -n and -l"])
     # A machine cannot join while another one has the host.
     hosts = {it.host_key for it in found.machines if it.view.host}
     sharing = (it for it in _joined(old, new).machines if it.host_key in hosts)

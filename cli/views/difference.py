@@ -1,12 +1,13 @@
 """`5spot diff` as text, as markdown for a pull request, and as JSON."""
 
 import re
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, Final
 
 from rich.text import Text
 
 from fivespot.cli.output import columns
+from fivespot.cli.views.edited_fields import Quote, field_lines, loss_lines
 from fivespot.cli.views.words import amount, day_name, if_away, moment, name_ranges
 from fivespot.core.instant import format_instant
 from fivespot.core.text import counted, one_line
@@ -24,10 +25,13 @@ _MANY: Final = 10
 
 
 def as_text(found: Difference) -> Iterator[Text]:
-    """Yield the lines. Their number depends on the days, not on the machines."""
+    """Yield the lines. Their number depends on the days and the edited fields, not on the machines."""
     for title, style, machines in _sections(found):
         yield Text(f"{title}:" if machines else f"{title}.", style)
         yield from (Text(f"  {names}: {why}") for names, why in _by_reason(machines, _FEW))
+    if found.lost_protection:
+        yield Text(f"{_loss_title(found)}:", "bold red")
+        yield from (Text(f"  {line}") for line in loss_lines(found, str))
     yield Text()
     yield Text(_range(found))
     yield Text(_hours(found), "bold")
@@ -48,6 +52,9 @@ def as_markdown(found: Difference) -> Iterator[str]:
     for title, _, machines in _sections(found):
         yield f"### {title}"
         yield from (f"- {_code(names)}: {_code(why)}" for names, why in _by_reason(machines, _MANY))
+    if found.lost_protection:
+        yield f"### {_loss_title(found)}"
+        yield from (f"- {line}" for line in loss_lines(found, _code))
     yield from ("", f"**{_hours(found)}**, {_range(found)}")
     if found.days:
         yield ""
@@ -93,6 +100,18 @@ def as_json(found: Difference) -> dict[str, Any]:
         "edited": found.edited,
         "labels": [{"machine": key, "change": text} for key, text in found.relabelled.items()],
         "warnings": (*found.guesses, *found.warnings),
+        "addedSchedules": found.added_schedules,
+        "removedSchedules": found.removed_schedules,
+        "fields": [
+            {"object": " ".join(key), "field": it.field, "old": it.old, "new": it.new}
+            for key, edits in found.fields.items()
+            for it in edits
+        ],
+        "lostProtection": [
+            {"machine": key, "field": it.field, "why": it.why}
+            for key, losses in found.lost_protection.items()
+            for it in losses
+        ],
     }
 
 
@@ -112,7 +131,8 @@ def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, s
         others = [key for _, keys in found[limit - 1 :] for key in keys]
         found[limit - 1 :] = [("other reasons; see -o json", others)]
     for why, keys in found:
-        yield name_ranges(keys, 3 * limit), one_line(why, 200)
+        # Clean the whole text first, so that a cut always ends in `...`.
+        yield name_ranges(keys, 3 * limit), one_line(one_line(why), 200)
 
 
 def _sections(found: Difference) -> Iterator[tuple[str, str, Mapping[str, str]]]:
@@ -130,6 +150,10 @@ def _sections(found: Difference) -> Iterator[tuple[str, str, Mapping[str, str]]]
     ):
         if machines:
             yield f"{counted(len(machines), 'machine')} {words}", "bold yellow", machines
+
+
+def _loss_title(found: Difference) -> str:
+    return f"{counted(len(found.lost_protection), 'machine')} would lose a protection of the owner"
 
 
 def _range(found: Difference) -> str:
@@ -163,16 +187,23 @@ def _row(changed: ChangedDay, limit: int) -> tuple[str, ...]:
     )
 
 
-def _remarks(found: Difference, limit: int, quoted: Callable[[str], str]) -> Iterator[str]:
-    for title, names in (("Added", found.added), ("Removed", found.removed), ("Edited", found.edited)):
+def _remarks(found: Difference, limit: int, quoted: Quote) -> Iterator[str]:
+    for title, names in (
+        ("Added", found.added),
+        ("Removed", found.removed),
+        ("Edited", found.edited),
+        ("Schedules added", found.added_schedules),
+        ("Schedules removed", found.removed_schedules),
+    ):
         if names:
             yield f"{title}: {quoted(one_line(name_ranges(names, limit)))}"
+    yield from field_lines(found, quoted)
     for keys, change in _by_reason(found.relabelled, max(limit, _LABELS)):
         yield f"Labels of {quoted(keys)}: {quoted(change)}"
     yield from (
         f"Warning: {quoted(one_line(text))}" for text in (*found.guesses[:_MANY], *found.warnings[:limit])
     )
-    if len(found.warnings) > limit:
+    if len(found.warnings) > limit or len(found.guesses) > _MANY:
         yield f"-o json has all {len(found.guesses) + len(found.warnings)} warnings"
 
 

@@ -97,7 +97,7 @@ def measure(
     label: str,
     command: tuple,
     file: Path,
-    target: int | None = None,
+    target: float | None = None,
     status: int = 0,
     program: tuple = FIVESPOT,
 ) -> None:
@@ -144,4 +144,9 @@ def test_simulation_that_reclaims_each_machine(fleet: Path) -> None:
 def test_diff_of_two_files(fleet: Path) -> None:
     new = fleet.with_name("new.yaml")
     new.write_text(fleet.read_text().replace('"18:', '"19:'))
-    measure("diff OLD NEW", ("diff", *WEEK, fleet, new), fleet, 5, status=1)
+    measure("diff OLD NEW", ("diff", *WEEK, fleet, new), fleet, 5.5, status=1)
+    # Each machine also loses a program, and gets an address of its own.
+    new.write_text(new.read_text().replace("[java, excel]", "[java]").replace(" 10.20.", " 10.21."))
+    for output in ("text", "json"):
+        command = ("diff", *WEEK, "-o", output, fleet, new)
+        measure(f"diff -o {output}, all machines edited", command, fleet, 5.5, status=1)

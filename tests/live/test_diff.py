@@ -48,6 +48,7 @@ def test_diff_agrees_with_kubectl_apply(
             spec = json.loads(plane.kubectl("get", "-f", str(old), "-o", "json"))["spec"]
             found = json.loads(done.out)
             assert (bool(found["joinNow"]), "holidays" not in spec) == (removed, removed)
+            assert [it["field"] for it in found["fields"]] == ["spec.holidays"] * removed
             assert warning in " ".join(found["warnings"]) if warning else not found["warnings"]
 
     later = written(tmp_path, nights("19:00"), name="later.yaml")
@@ -56,6 +57,15 @@ def test_diff_agrees_with_kubectl_apply(
     assert diff(later, "--server-side", "--field-manager", "other", "--force-conflicts").status == 1
     added = json.loads(diff(written(tmp_path, *desks(1, "new"), name="added.yaml")).out)
     assert (added["added"], "guess" in str(added["warnings"])) == (["default/new-01"], False)
+
+    plane.kubectl("apply", "-f", "-", input=manifests(*desks(1, killIfCommands=["java"], reclaim={})))
+    labelled = changed(nights(), {"metadata.labels.floor": "2"})
+    weaker = written(tmp_path, labelled, *desks(1, reclaim={}), name="weaker.yaml")
+    for flags in ((), FORCED):
+        found = json.loads(diff(weaker, *flags).out)
+        edits = [(it["field"], it["old"], it["new"]) for it in found["fields"]]
+        assert edits == [("spec.killIfCommands", ["java"], None), ("metadata.labels.floor", None, "2")]
+        assert (found["differs"], len(found["lostProtection"])) == (True, 1)
 
     resources = ",".join(each.plural for each in KINDS)
     plane.kubectl("create", "role", "read", "--verb=list", f"--resource={resources}")

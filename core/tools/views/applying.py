@@ -157,6 +157,7 @@ def _provider(new: Provider, stored: Provider | None) -> Provider:
     if stored is None:
         return new
     if provider_spec(new) == provider_spec(stored):
-        return stored
+        texts = {key: new.body["metadata"].get(key) or {} for key in ("labels", "annotations")}
+        return attrs.evolve(stored, body={**stored.body, "metadata": {**stored.body["metadata"], **texts}})
     meta = {**new.body["metadata"], "generation": (stored.body["metadata"].get("generation") or 1) + 1}
     return attrs.evolve(new, body={**new.body, "metadata": meta, "status": stored.body.get("status")})

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
-from typing import Any, Final
+from typing import Final
 
 import attrs
 
@@ -15,9 +15,10 @@ from fivespot.core.tools.simulation.delays import NO_DELAYS
 from fivespot.core.tools.simulation.run import simulate
 from fivespot.core.tools.simulation.unknown_answers import unknown_answers
 from fivespot.core.tools.views.activity import Activity
-from fivespot.core.tools.views.applying import provider_spec
 from fivespot.core.tools.views.days import Day, local_days
+from fivespot.core.tools.views.edits import Edits, edited_fields, edited_specs, relabelled
 from fivespot.core.tools.views.possible_answers import MOST_COMBINED, scenarios
+from fivespot.core.tools.views.protection import Loss, compare_protection
 from fivespot.core.tools.views.right_now import Explained, held_answers, leaving, with_answers
 from fivespot.core.tools.views.timelines import Timeline, machine_hours, main_zone, timelines
 
@@ -59,6 +60,10 @@ class Difference:
         guesses: why the new fleet may not be what an apply stores.
         added, removed: the machines that only one fleet has.
         edited: `Kind namespace/name` of the objects whose specs differ, with or without an effect.
+        fields: the edits of specs, labels and annotations.
+        added_schedules, removed_schedules: `Kind namespace/name` of the providers that only one fleet has.
+        lost_protection: the machines whose owners are protected less, each with the causes.
+        other_times: whether a lost or gained protection may change when a host is lent.
         warnings: about the providers of the new fleet that are missing, or cannot be computed.
         awaits_owners: whether the hours assume that the owners of machines with `awayFor` are away.
     """
@@ -70,7 +75,6 @@ class Difference:
     joining: Mapping[str, str]
     added: tuple[str, ...]
     removed: tuple[str, ...]
-    edited: tuple[str, ...]
     warnings: tuple[str, ...]
     hours_before: float
     hours_after: float
@@ -82,6 +86,12 @@ class Difference:
     guesses: tuple[str, ...] = ()
     may_drain: Mapping[str, str] = attrs.field(factory=dict)
     awaits_owners: bool = False
+    edited: tuple[str, ...] = ()
+    fields: Edits = attrs.field(factory=dict)
+    added_schedules: tuple[str, ...] = ()
+    removed_schedules: tuple[str, ...] = ()
+    lost_protection: Mapping[str, tuple[Loss, ...]] = attrs.field(factory=dict)
+    other_times: bool = False
 
     @property
     def hours_gained(self) -> float:
@@ -97,15 +107,15 @@ class Difference:
     def differs(self) -> bool:
         """Whether a machine is added, removed, or lent at other times: now, after a pause, or possibly."""
         certain = (self.leaving, self.joining, self.added, self.removed, self.shifts)
-        return any((*certain, self.after_pause, self.possible))
+        return any((*certain, self.after_pause, self.possible, self.other_times))
 
 
 def compare(
     old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: str | None = None
 ) -> Difference:
     """Simulate both fleets. The default zone is that of most machines that change."""
-    found = _compare(old, new, start, end, timezone)
-    found = attrs.evolve(found, possible=_possible(old, new, found), relabelled=dict(_relabelled(old, new)))
+    found = _with_edits(_compare(old, new, start, end, timezone), old, new)
+    found = attrs.evolve(found, possible=_possible(old, new, found))
     if old.awaits_owners or new.awaits_owners:
         found = _if_owners_are_away(found, new)
     machines = {each.key: each for each in (*old.machines, *new.machines)}
@@ -189,15 +199,20 @@ def _effects(found: Difference) -> dict[str, str]:
     return {key: ", ".join(each) for key, each in parts.items()}
 
 
-def _relabelled(old: Fleet, new: Fleet) -> Iterator[tuple[str, str]]:
-    labels = {each.key: each.view.metadata.labels for each in old.machines}
-    for machine in new.machines:
-        after = machine.view.metadata.labels
-        if (before := labels.get(machine.key, after)) != after:
-            changed = [(*it, "-") for it in before.items() - after.items()]
-            changed += [(*it, "+") for it in after.items() - before.items()]
-            changed.sort(key=lambda it: it[0])
-            yield machine.key, " ".join(f"{sign}{key}={value}" for key, value, sign in changed)
+def _with_edits(found: Difference, old: Fleet, new: Fleet) -> Difference:
+    fields = edited_fields(old, new)
+    losses, other_times = compare_protection(old, new)
+    before, after = ({it.label for it in fleet.providers} for fleet in (old, new))
+    return attrs.evolve(
+        found,
+        fields=fields,
+        edited=edited_specs(fields),
+        relabelled=dict(relabelled(fields)),
+        added_schedules=tuple(sorted(after - before)),
+        removed_schedules=tuple(sorted(before - after)),
+        lost_protection=losses,
+        other_times=other_times,
+    )
 
 
 def _unpaused(fleet: Fleet) -> Fleet:
@@ -228,7 +243,6 @@ def _compare(old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: s
         joining={key: will_be[key].target.why for key in sorted(will_be_lent - lent)},
         added=tuple(sorted(after.keys() - before.keys())),
         removed=tuple(sorted(before.keys() - after.keys())),
-        edited=edited_specs(old, new),
         warnings=unknown_answers(new),
         hours_before=machine_hours(dict.fromkeys(before.values())),
         hours_after=machine_hours(dict.fromkeys(after.values())),
@@ -280,14 +294,3 @@ def _changed_days(shifts: Sequence[GainAndLoss], days: Sequence[Day]) -> Iterato
                 gained=tuple(merged(span for _, gained, _ in parts for span in gained)),
                 lost=tuple(merged(span for _, _, lost in parts for span in lost)),
             )
-
-
-def edited_specs(old: Fleet, new: Fleet) -> tuple[str, ...]:
-    """Return `Kind namespace/name` of the objects that both fleets have, with different specs."""
-    before, after = _specs(old), _specs(new)
-    return tuple(sorted(label for label, spec in after.items() if before.get(label, spec) != spec))
-
-
-def _specs(fleet: Fleet) -> dict[str, Any]:
-    machines = {f"ScheduledMachine {each.key}": each.view.spec for each in fleet.machines}
-    return machines | {each.label: provider_spec(each) for each in fleet.providers}

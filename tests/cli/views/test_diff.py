@@ -1,15 +1,23 @@
 """`5spot diff OLD NEW`. test_cluster_views.py compares with a cluster."""
 
 import json
+import re
+from datetime import timedelta
 from pathlib import Path
 
+import attrs
 import pytest
 
+from fivespot.cli.views.difference import as_markdown
+from fivespot.core.names import LAST_APPLIED
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.views.difference import compare
 from tests.cli.running import Ended, one_line, run, written
 from tests.support.builders import Manifest, changed, prometheus, provider, reference
 from tests.support.desks import EVENING, desks, nights, placed, reclaimed
 
 FLOOR = [nights(), *desks(2)]
+FORMATS = pytest.mark.parametrize("output", ["text", "markdown", "json"])
 
 
 def diff(folder: Path, old: list[Manifest], new: list[Manifest], *options: str) -> Ended:
@@ -105,3 +113,85 @@ def test_host_of_two_machines_is_named(tmp_path: Path) -> None:
     assert "desk-02" not in one_line(done.out, "default/desk-01", "default/twin", "the same host")
     done = diff(tmp_path, FLOOR, [*FLOOR, *placed("lab", [nights(), twin])], "--only", "lab/twin")
     assert one_line(done.out, "default/desk-01", "lab/twin", "do not take turns")
+
+
+@pytest.mark.quick(1)
+@FORMATS
+def test_lost_program_is_named_and_differs(tmp_path: Path, output: str) -> None:
+    old, new = ([nights(), *desks(1, killIfCommands=it)] for it in (["java", "gimp"], ["java"]))
+    lost, gained = diff(tmp_path, old, new, "-o", output), diff(tmp_path, new, old, "-o", output)
+    assert (lost.status, gained.status) == (1, 1)
+    assert one_line(lost.out, "gimp is removed")
+    assert one_line(gained.out, "spec.killIfCommands")
+    assert '"gimp"' in one_line(gained.out, "gimp")
+
+
+@pytest.mark.quick(1)
+@FORMATS
+def test_secrets_are_not_printed(tmp_path: Path, output: str) -> None:
+    def desk(secret: str) -> list[Manifest]:
+        copy = json.dumps({"spec": secret})
+        notes = {LAST_APPLIED: copy, "copy": copy, "api-token": secret, "hook": f"https://a.invalid/{secret}"}
+        fields = {
+            "spec.bootstrapSpec.spec": {"args": [secret], "files": [{"content": secret}]},
+            "spec.bootstrapSpec.metadata.annotations.password": secret,
+            "spec.infrastructureSpec.spec.login": secret,
+            "spec.infrastructureSpec.spec.address": f"pc-{len(secret)}.invalid",
+            "metadata.annotations": notes | {"room": f"room-{len(secret)}"},
+        }
+        return [nights(), changed(FLOOR[1], fields)]
+
+    for old in (FLOOR[:2], desk("hunter22")):
+        done = diff(tmp_path, old, desk("hunter2"), "-o", output)
+        assert not any(it in done.out + done.err for it in ("hunter", LAST_APPLIED))
+        assert all(it in done.out for it in ("files[0].content", "(hidden)", "pc-7.invalid", "room-7"))
+
+
+@pytest.mark.quick(1)
+@FORMATS
+def test_cycle_of_composites_is_named(tmp_path: Path, output: str) -> None:
+    both = reference("both", "CompositeSpotSchedule")
+    old, new = (
+        [nights(), provider("CompositeSpotSchedule", "both", allOf=it), *desks(1, schedule=both)]
+        for it in ([reference()], [reference(), both])
+    )
+    assert re.search("cycle|itself", diff(tmp_path, old, new, "-o", output).out)
+
+
+@pytest.mark.quick(0)
+def test_new_schedules_and_other_kinds_are_named(tmp_path: Path) -> None:
+    other = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "ssh"}}
+    done = diff(tmp_path, [*FLOOR, nights(name="a")], [*FLOOR, nights(name="b"), other])
+    assert one_line(done.out, "Schedules removed", "default/a")
+    assert one_line(done.out, "Schedules added", "default/b")
+    assert (done.status, done.err) == (0, "edits of these kinds are not listed: Secret\n")
+
+
+@pytest.mark.quick(0)
+def test_long_value_shows_the_part_that_differs(tmp_path: Path) -> None:
+    days = [f"2027-01-{n:02}" for n in range(1, 31)]
+    old, new = (
+        [changed(nights(), {"spec.holidays": days[:n], "metadata.annotations.a": "x" * 500 + end}), FLOOR[1]]
+        for n, end in ((30, ""), (29, "\n\u202e`@all"))
+    )
+    out = diff(tmp_path, old, new, "-o", "markdown").out
+    assert '["2027-01-30"] -> [] (and 29 unchanged entries)' in out
+    assert one_line(out, "@all").endswith(r'x\n\u202e`@all" (cut; see -o json) ``')
+
+
+@pytest.mark.quick(0)
+def test_each_cut_of_a_large_report_is_named(tmp_path: Path) -> None:
+    old = [nights(), *desks(12)]
+    new = [nights(), *(changed(it, {"spec.priority": n}) for n, it in enumerate(old[1:]))]
+    assert one_line(diff(tmp_path, old, new).out, "spec.priority: 2 more edits; see -o json")
+    new[0] = changed(nights(), {"metadata.annotations": {f"a{n}": "x" for n in range(1000)}})
+    out = diff(tmp_path, old, new, "-o", "markdown").out
+    assert f"and {1000 - out.count('annotations')} more fields; see -o json" in out
+    assert len(out) < 65_536
+    assert len(json.loads(diff(tmp_path, old, new, "-o", "json").out)["fields"]) == 1012
+
+
+def test_cut_guesses_are_counted() -> None:
+    fleet = Fleet.from_documents(FLOOR)
+    found = attrs.evolve(compare(fleet, fleet, EVENING, EVENING + timedelta(hours=1)), guesses=("a",) * 11)
+    assert list(as_markdown(found))[-1] == "- -o json has all 11 warnings"

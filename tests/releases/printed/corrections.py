@@ -195,5 +195,15 @@ CORRECTIONS = (
         "",
         status=1,
     ),
+    *(
+        Correction(
+            "The report did not say which field was edited. It has one more line.",
+            "16b439c a92d013 02f304d",
+            "diff",
+            f"(?m)^{dash}Edited: (.*)\n",
+            rf'\g<0>{dash}Field of \1: {tick}spec.windows[0].start: "18:30" -> "20:00"{tick}\n',
+        )
+        for dash, tick in (("", ""), ("- ", "`"))
+    ),
     *_daemon_sets(),
 )

@@ -1,0 +1,102 @@
+"""The lines of `5spot diff` for edited fields and lost protections. Each cut is named."""
+
+import json
+import re
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from os.path import commonprefix
+from typing import Final, NamedTuple
+
+from fivespot.cli.views.words import name_ranges
+from fivespot.core.names import MACHINE_KIND
+from fivespot.core.text import counted, one_line
+from fivespot.core.tools.remarks import grouped
+from fivespot.core.tools.views.difference import Difference
+from fivespot.core.tools.views.edits import HIDDEN, Edit
+
+Quote = Callable[[str], str]
+"""Marks a user's text as text."""
+
+_LONGEST_VALUE: Final = 120
+_CONTEXT: Final = 20
+"""The characters before the first difference of two long values."""
+_ROOM: Final = 16_000
+"""The characters of each of the two lists. A comment on GitHub has at most 65,536."""
+_INDEX: Final = re.compile(r"\[\d+\]")
+_JSON: Final = json.JSONEncoder(ensure_ascii=False)
+
+
+class _Row(NamedTuple):
+    title: str
+    kind: str
+    name: str
+    field: str
+    text: str
+
+
+def loss_lines(found: Difference, quoted: Quote) -> list[str]:
+    """Return a line for each lost protection. Machines with the same loss share it."""
+    rows = (_Row("", "", key, *it) for key, losses in found.lost_protection.items() for it in losses)
+    return _fitted(rows, (100, 10, 1), quoted)
+
+
+def field_lines(found: Difference, quoted: Quote) -> list[str]:
+    """Return a line for each edit but the labels of machines, which the lines `Labels of` have."""
+    rows = (
+        _Row("Field of ", kind, name, it.field, _old_and_new(it))
+        for (kind, name), edits in found.fields.items()
+        for it in edits
+        if not (kind == MACHINE_KIND and it.label)
+    )
+    return _fitted(rows, (10, 1), quoted)
+
+
+def _fitted(rows: Iterable[_Row], limits: Sequence[int], quoted: Quote) -> list[str]:
+    """Return lines that fit `_ROOM`. Before a field is left out, each gets fewer lines, by `limits`."""
+    alike = grouped(rows, lambda it: (it.kind, it.field, it.text)).values()
+    fields = grouped(alike, lambda it: (it[0].kind, _INDEX.sub("[]", it[0].field)))
+    for limit in limits:
+        lines, left = list[str](), len(fields)
+        for (_, field), groups in fields.items():
+            longer = [*lines, *_of_field(field, groups, limit, quoted)]
+            if sum(map(len, longer)) > _ROOM:
+                break
+            lines, left = longer, left - 1
+        if not left:
+            return lines
+    return [*lines, f"and {counted(left, 'more field')}; see -o json"]
+
+
+def _of_field(field: str, groups: list[list[_Row]], limit: int, quoted: Quote) -> Iterator[str]:
+    def line(rows: list[_Row], text: str) -> str:
+        names = one_line(f"{rows[0].kind} {name_ranges({it.name for it in rows}, 6)}")
+        # `one_line` would hide an edit of blanks.
+        text = "".join(it if it.isprintable() else json.dumps(it)[1:-1] for it in text)
+        return f"{rows[0].title}{quoted(names)}: {quoted(text)}"
+
+    groups = sorted(groups, key=len, reverse=True)
+    for rows in groups[:limit]:
+        yield line(rows, f"{rows[0].field}: {rows[0].text}")
+    if others := [it for rows in groups[limit:] for it in rows]:
+        yield line(others, f"{field}: {counted(len(others), 'more edit')}; see -o json")
+
+
+def _old_and_new(edit: Edit) -> str:
+    """Return `old -> new`. Of long values, return the part that differs."""
+    old, new = _value(edit.old), _value(edit.new)
+    if max(len(old), len(new)) <= _LONGEST_VALUE:
+        return f"{old} -> {new}"
+    if isinstance(edit.old, list) and isinstance(edit.new, list) and set(edit.old) != set(edit.new):
+        both = set(edit.old) & set(edit.new)
+        old, new = (_value([it for it in each if it not in both]) for each in (edit.old, edit.new))
+        if max(len(old), len(new)) <= _LONGEST_VALUE:
+            return f"{old} -> {new} (and {counted(len(both), 'unchanged entry', 'unchanged entries')})"
+    start = max(0, len(commonprefix([old, new])) - _CONTEXT)  # noqa: RUF071 - these are no paths
+    end = start + _LONGEST_VALUE
+    old, new = ("..." * bool(start) + it[start:end] + "..." * (len(it) > end) for it in (old, new))
+    return f"{old} -> {new} (cut; see -o json)"
+
+
+def _value(value: object) -> str:
+    if value is None:
+        return "(not set)"
+    return HIDDEN if value == HIDDEN else _JSON.encode(value)

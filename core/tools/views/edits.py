@@ -1,0 +1,156 @@
+"""The fields that differ between two fleets. The comparison follows the schema, so it finds new fields, too.
+
+The result is posted in pull requests, so an `Edit` has no value that may be a secret.
+"""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from datetime import datetime
+from itertools import zip_longest
+from typing import Any, Final, NamedTuple
+
+import attrs
+
+from fivespot.core.api.duration import Duration
+from fivespot.core.api.schema import Schema, Type, json_path, schema_of
+from fivespot.core.instant import format_instant
+from fivespot.core.names import LAST_APPLIED, MACHINE_KIND
+from fivespot.core.tools.fleet import Fleet, Machine, Provider
+from fivespot.core.tools.views.applying import provider_spec
+from fivespot.core.values import TextEnum
+
+HIDDEN: Final = "(hidden)"
+_LABELS: Final = "metadata.labels"
+_OPEN: Final = Schema(type=Type.OPEN)
+_TEXTS: Final = Schema(type=Type.MAP, item=Schema(type=Type.STRING))
+_PUBLIC: Final = re.compile(r"spec\.(bootstrapSpec\.spec\.version|infrastructureSpec\.spec\.(address|port))")
+"""The fields without a schema that are shown. Any other, such as an argument or a file, may have a token."""
+_ANNOTATION: Final = re.compile(r"(spec\.\w+\.)?(metadata\.)?annotations\.")
+_SECRET_KEY: Final = re.compile(r"(?i)token|secret|passw|credential|key$|applied")
+_SECRET_TEXT: Final = re.compile(r"""\bspec["']?:|://|-----BEGIN""")
+"""In an annotation: a copy of a manifest, a URL, or a key."""
+
+
+class Edit(NamedTuple):
+    """A field with its old and new value as in JSON: None if it is not set, `HIDDEN` if it may be secret."""
+
+    field: str
+    old: Any
+    new: Any
+
+    @property
+    def label(self) -> str:
+        """The key, if the field is a label of the object; else empty."""
+        return self.field.removeprefix(f"{_LABELS}.") if self.field.startswith(_LABELS) else ""
+
+
+Edits = Mapping[tuple[str, str], tuple[Edit, ...]]
+"""The edits of objects, by kind and `namespace/name`."""
+
+
+def edited_fields(old: Fleet, new: Fleet) -> Edits:
+    """Return the edits of spec, labels and annotations, for the machines and providers that both have."""
+    machines, providers = {it.key: it for it in old.machines}, {it.key: it for it in old.providers}
+    found = {
+        (MACHINE_KIND, it.key): tuple(_of_machine(machines[it.key], it))
+        for it in new.machines
+        if it.key in machines
+    } | {
+        (it.kind, f"{it.namespace}/{it.name}"): tuple(_of_provider(providers[it.key], it))
+        for it in new.providers
+        if it.key in providers
+    }
+    return {key: found[key] for key in sorted(found) if found[key]}
+
+
+def edited_specs(edits: Edits) -> tuple[str, ...]:
+    """Return `Kind namespace/name` of the objects whose specs differ."""
+    return tuple(
+        " ".join(key) for key, each in edits.items() if any(it.field.startswith("spec") for it in each)
+    )
+
+
+def relabelled(edits: Edits) -> Iterator[tuple[str, str]]:
+    """Yield each machine whose labels differ, with the changes: `-floor=2 +floor=3`."""
+    for (kind, name), each in edits.items():
+        if kind == MACHINE_KIND and (labels := [it for it in each if it.label]):
+            sides = (side for it in labels for side in ((f"-{it.label}", it.old), (f"+{it.label}", it.new)))
+            yield name, " ".join(f"{key}={value}" for key, value in sides if value is not None)
+
+
+def _of_machine(old: Machine, new: Machine) -> Iterator[Edit]:
+    before, after = old.view, new.view
+    if before.spec is not None and after.spec is not None:
+        yield from _edits(schema_of(type(after.spec)), "spec", before.spec, after.spec)
+    elif before.spec is not after.spec:
+        yield Edit("spec", *("valid" if it.spec else "invalid, so not compared" for it in (before, after)))
+    yield from _of_metadata(*((it.metadata.labels, it.metadata.annotations) for it in (before, after)))
+
+
+def _of_provider(old: Provider, new: Provider) -> Iterator[Edit]:
+    before, after = provider_spec(old), provider_spec(new)
+    if type(before) is type(after) and attrs.has(type(after)):
+        yield from _edits(schema_of(type(after)), "spec", before, after)
+    elif before != after:
+        yield from _edits(_OPEN, "spec", old.body.get("spec"), new.body.get("spec"))
+    metadata = (it.body["metadata"] for it in (old, new))
+    yield from _of_metadata(*((it.get("labels") or {}, it.get("annotations") or {}) for it in metadata))
+
+
+def _of_metadata(old: Sequence[Mapping[str, str]], new: Sequence[Mapping[str, str]]) -> Iterator[Edit]:
+    for path, before, after in zip((_LABELS, "metadata.annotations"), old, new, strict=True):
+        # kubectl's copy of the manifest only repeats the other edits.
+        yield from (it for it in _edits(_TEXTS, path, before, after) if it.field != f"{path}.{LAST_APPLIED}")
+
+
+def _edits(schema: Schema, path: str, old: Any, new: Any) -> list[Edit]:
+    """Return the innermost fields that differ. Without one, as for a new empty object, return this field."""
+    if old == new:
+        return []
+    inner = [
+        edit
+        for name, child, before, after in _parts(schema, old, new)
+        if before != after
+        for edit in _edits(child, json_path(path, name), before, after)
+    ]
+    return inner or [Edit(path, _shown(schema, path, old), _shown(schema, path, new))]
+
+
+def _parts(schema: Schema, old: Any, new: Any) -> Iterator[tuple[str | int, Schema, Any, Any]]:
+    """Yield name, schema and both values of each part. A list of plain values that are shown has no parts."""
+    item, given = schema.item or _OPEN, [it for it in (old, new) if it is not None]
+    if schema.type is Type.OBJECT:
+        for name, child in schema.properties.items():
+            yield name, child, getattr(old, child.attribute, None), getattr(new, child.attribute, None)
+    elif all(isinstance(it, Mapping) for it in given):
+        old, new = old or {}, new or {}
+        for key in sorted({*old, *new}, key=str):
+            yield str(key), item, old.get(key), new.get(key)
+    elif item.type in (Type.OBJECT, Type.OPEN) and all(isinstance(it, list | tuple) for it in given):
+        old, new = list(old or ()), list(new or ())
+        # Otherwise, one inserted entry would look like an edit of all later ones.
+        while old and new and old[-1] == new[-1]:
+            del old[-1], new[-1]
+        for index, (before, after) in enumerate(zip_longest(old, new)):
+            yield index, item, before, after
+
+
+def _shown(schema: Schema, path: str, value: Any) -> Any:
+    if value is None or isinstance(value, bool):
+        return value
+    if schema.type is Type.OPEN and not (_PUBLIC.fullmatch(path) and isinstance(value, str | int)):
+        return HIDDEN
+    if schema.type in (Type.OBJECT, Type.MAP):
+        return {}
+    if isinstance(value, tuple):
+        return [_shown(schema.item or _OPEN, path, it) for it in value]
+    is_secret = _ANNOTATION.match(path) and (_SECRET_KEY.search(path) or _SECRET_TEXT.search(value))
+    return HIDDEN if is_secret else _plain(value)
+
+
+def _plain(value: object) -> object:
+    if isinstance(value, Duration):
+        return value.text
+    if isinstance(value, datetime):
+        return format_instant(value)
+    return value.value if isinstance(value, TextEnum) else value
