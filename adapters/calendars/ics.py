@@ -3,7 +3,7 @@
 import hashlib
 import warnings
 from collections.abc import Iterable
-from datetime import date, datetime, time, timedelta
+from datetime import UTC, date, datetime, time, timedelta
 from importlib.metadata import version
 from pathlib import Path
 from typing import Any, Final
@@ -13,9 +13,10 @@ import attrs
 
 from fivespot.adapters.calendars.guesses import periods, refuse_guesses
 from fivespot.adapters.calendars.home_zone import common_home, has_dates, has_floating_times
-from fivespot.adapters.calendars.ics_lines import prepared
+from fivespot.adapters.calendars.ics_lines import PLACE, prepared
 from fivespot.adapters.calendars.limits import MAX_BYTES, refuse_too_many
 from fivespot.adapters.calendars.mixed_types import unify_types
+from fivespot.adapters.calendars.unread import unread_parts
 from fivespot.adapters.extras import how_to_install
 from fivespot.core import zones
 from fivespot.core.errors import FivespotError, InvalidSpec
@@ -23,9 +24,11 @@ from fivespot.core.text import one_line
 from fivespot.core.tools.calendar.dialects import instant_meant, whole_minutes
 from fivespot.core.tools.calendar.events import CalendarEvent
 from fivespot.core.tools.calendar.intervals import span
+from fivespot.core.tools.calendar.margins import Margins
 
 _PACKAGES: Final = ("icalendar", "recurring-ical-events")
 _DAY: Final = timedelta(days=1)
+_NO_MARGINS: Final = Margins()
 
 
 class NoICalendar(FivespotError):  # noqa: N818 - a fact about the installation
@@ -39,11 +42,16 @@ class EventFile:
     Attributes:
         name: of the file, without its folder.
         source: the hash of the file, and the packages that read it.
-        events: in order, without those that are cancelled or have no length.
+        events: in order and with their margins, without those that are cancelled or have no length.
         cancelled: names of the cancelled ones.
-        moments: names of those without length.
+        moments: names of those without length. With margins, they are in `events`, too.
+        rounded: names of those that were lengthened to whole minutes, or to midnight.
+        free: names of those that count although they are marked as free or tentative.
+        unused: names and first dates of the file's events that have no occurrence in these days.
+        unread: warnings on other parts of the file.
         zone: of the whole days, and of the range of days.
         home: the zone that the file names; None if it names none, or several.
+        home_is_guessed: whether `home` is only the zone of some events, and not that of the calendar.
         needs_zone: whether `zone` decides when an event is: it lasts whole days, or its times have no zone.
     """
 
@@ -52,13 +60,32 @@ class EventFile:
     events: tuple[CalendarEvent, ...]
     cancelled: tuple[str, ...]
     moments: tuple[str, ...]
+    rounded: tuple[str, ...]
+    free: tuple[str, ...]
+    unused: tuple[str, ...]
+    unread: tuple[str, ...]
     zone: ZoneInfo
     home: str | None
+    home_is_guessed: bool
     needs_zone: bool
 
 
-def event_file(path: Path, zone: ZoneInfo | None, first: date, last: date) -> EventFile:
-    """Read every occurrence that touches the days from `first` to `last`, both included.
+@attrs.frozen(order=True, kw_only=True)
+class _Occurrence:
+    """An occurrence with its margins, and what the file says about it. `place` is the value of `PLACE`."""
+
+    event: CalendarEvent
+    place: str
+    is_cancelled: bool
+    is_free: bool
+    is_moment: bool
+    is_rounded: bool
+
+
+def event_file(
+    path: Path, zone: ZoneInfo | None, first: date, last: date, margins: Margins = _NO_MARGINS
+) -> EventFile:
+    """Read every occurrence that, with its margins, touches the days from `first` to `last`, both included.
 
     Whole days are days of `zone`. Times without a zone are in `zone`, unless the file has X-WR-TIMEZONE. Then
     they are in that one, and a series in UTC recurs at the same local time there. If `zone` is None, it is
@@ -77,18 +104,20 @@ def event_file(path: Path, zone: ZoneInfo | None, first: date, last: date) -> Ev
             f"iCalendar files need the packages icalendar and recurring-ical-events; {how_to_install('ical')}"
         ) from error
     # One day more on either side, for zones that are a day apart, and another for what is counted from there.
-    begin, end = first - 2 * _DAY, last + 3 * _DAY
+    beside = (2 + bool(margins)) * _DAY
+    begin, end = first - beside, last + _DAY + beside
     try:
         with path.open("rb") as file:
             body = file.read(MAX_BYTES + 1)
         if len(body) > MAX_BYTES:
             raise ValueError(f"it holds more than {MAX_BYTES // 2**20} MiB; export fewer years")  # noqa: TRY301
+        source = prepared(body, begin, end)
         # This also removes the time zones that an earlier file has defined.
         icalendar.use_zoneinfo()  # type: ignore[no-untyped-call]
         with warnings.catch_warnings():
             # The packages warn about a vendor's name for a time zone, although they understand it.
             warnings.simplefilter("ignore")
-            calendars = icalendar.Calendar.from_ical(prepared(body, begin, end).encode(), multiple=True)
+            calendars = icalendar.Calendar.from_ical(source.text.encode(), multiple=True)
         refuse_too_many(calendars, ("STANDARD", "DAYLIGHT"), begin, end)
         refuse_guesses(calendars)
         home, dated = common_home(calendars), any(map(has_dates, calendars))
@@ -97,10 +126,11 @@ def event_file(path: Path, zone: ZoneInfo | None, first: date, last: date) -> Ev
         for calendar in calendars:
             unify_types(calendar, zone)
         refuse_too_many(calendars, ("VEVENT",), begin, end)
+        unread = tuple(unread_parts(calendars))
         # The packages search by the length of the event, but an occurrence may have its own, longer one.
         longest = max((period for calendar in calendars for period in periods(calendar)), default=_DAY)
         found = sorted(
-            (_event(occurrence, zone), str(occurrence.get("STATUS", "")).upper() == "CANCELLED")
+            _occurrence(occurrence, zone, margins)
             for calendar in calendars
             for occurrence in recurring_ical_events.of(calendar).between(begin - longest, end)
         )
@@ -113,31 +143,46 @@ def event_file(path: Path, zone: ZoneInfo | None, first: date, last: date) -> Ev
         raise InvalidSpec("FILE", str(path), "it has no VCALENDAR")
     start, end = span(first, last, zone)
     found = [
-        entry for entry in found if entry[0].start < end and (entry[0].end > start or entry[0].start >= start)
+        one for one in found if one.event.start < end and (one.event.end > start or one.event.start >= start)
     ]
-    valid = [event for event, cancelled in found if not cancelled]
+    valid = [one for one in found if not one.is_cancelled]
+    lasting = [one for one in valid if one.event.start < one.event.end]
+    used = {source.labels.get(one.place) for one in found}
     read_by = " and ".join(f"{package} {version(package)}" for package in _PACKAGES)
     return EventFile(
         name=path.name,
         source=f"sha256:{hashlib.sha256(body).hexdigest()}, read by {read_by}",
-        events=tuple(event for event in valid if event.start < event.end),
-        cancelled=_names(event for event, cancelled in found if cancelled),
-        moments=_names(event for event in valid if event.start >= event.end),
+        events=tuple(one.event for one in lasting),
+        cancelled=_names(one for one in found if one.is_cancelled),
+        moments=_names(one for one in valid if one.is_moment),
+        rounded=_names(one for one in lasting if one.is_rounded),
+        free=_names(one for one in lasting if one.is_free),
+        unused=tuple(label for label in dict.fromkeys(source.labels.values()) if label not in used),
+        unread=unread,
         zone=zone,
         home=home,
+        home_is_guessed=source.uses_zones and not any("X-WR-TIMEZONE" in calendar for calendar in calendars),
         needs_zone=dated or any("X-WR-TIMEZONE" not in calendar for calendar in floating),
     )
 
 
-def _names(events: Iterable[CalendarEvent]) -> tuple[str, ...]:
-    return tuple(dict.fromkeys(event.name or str(event.start) for event in events))
+def _names(occurrences: Iterable[_Occurrence]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(one.event.label for one in occurrences))
 
 
-def _event(occurrence: Any, zone: ZoneInfo) -> CalendarEvent:
-    start, end = occurrence.start, occurrence.end
-    if isinstance(start, datetime):
-        start, end = whole_minutes(instant_meant(start, zone, time()), instant_meant(end, zone, time()), zone)
+def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> _Occurrence:
+    if isinstance(parsed.start, datetime):
+        exact = instant_meant(parsed.start, zone, time()), instant_meant(parsed.end, zone, time())
+        start, end = whole_minutes(*exact, zone)
     else:
         # Some programs write the same date for the start and the end of one day.
-        start, end = span(start, max(start, end - _DAY), zone)
-    return CalendarEvent(start, end, one_line(str(occurrence.get("SUMMARY", ""))))
+        start, end = exact = span(parsed.start, max(parsed.start, parsed.end - _DAY), zone)
+    status = str(parsed.get("STATUS", "")).upper()
+    return _Occurrence(
+        event=CalendarEvent(*margins.around((start, end)), one_line(str(parsed.get("SUMMARY", "")))),
+        place=str(parsed.get(PLACE)),
+        is_cancelled=status == "CANCELLED",
+        is_free=status == "TENTATIVE" or str(parsed.get("TRANSP")).upper() == "TRANSPARENT",
+        is_moment=start == end,
+        is_rounded=start < end and [start, end] != [edge.astimezone(UTC) for edge in exact],
+    )

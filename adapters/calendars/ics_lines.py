@@ -5,7 +5,13 @@ from datetime import date
 from math import inf
 from typing import Final
 
+import attrs
+
 from fivespot.core.encodings import office_encoding, office_text
+from fivespot.core.text import one_line
+
+PLACE: Final = "X-FIVESPOT-PLACE"
+"""A property that is added to each event. Occurrences inherit it, so it shows which events have none."""
 
 _FOLD: Final = re.compile(rb"(?:\r*\n|\r)[ \t]")
 """A folded line (RFC 5545, section 3.1). It may split a character, so remove it before decoding."""
@@ -22,7 +28,21 @@ _TIMES: Final = ("DTSTART", "DTEND", "RECURRENCE-ID", "EXDATE", "RDATE")
 _MAX_DEPTH: Final = 10
 
 
-def prepared(body: bytes, begin: date, end: date) -> str:
+@attrs.frozen
+class Prepared:
+    """The text for the parser, and facts about all events of the file, including the dropped ones.
+
+    Attributes:
+        labels: name and first date of each event, by its value of `PLACE`.
+        uses_zones: whether an event names a time zone.
+    """
+
+    text: str
+    labels: dict[str, str]
+    uses_zones: bool
+
+
+def prepared(body: bytes, begin: date, end: date) -> Prepared:
     """Return the text of a file without the events that cannot touch the days from `begin` to before `end`.
 
     Raises:
@@ -36,10 +56,19 @@ def prepared(body: bytes, begin: date, end: date) -> str:
     # A version outside these days may replace one inside them, so an occurrence's versions stay together.
     wanted = {_identity(place, found) for place, found in events if _may_touch(found, begin, end)}
     moved = {found.get("UID") for _, found in events if "RANGE" in found}
+    uses_zones = any(";TZID=" in line.upper() for line in lines if line.startswith(_TIMES))
     for place, found in events:
+        lines[place.start] += f"\r\n{PLACE}:{place.start}"
         if _identity(place, found) not in wanted and found.get("UID") not in moved:
             lines[place] = [""] * (place.stop - place.start)
-    return "".join(f"{line}\r\n" for line in lines if line)
+    labels = {str(place.start): _label(found) for place, found in events}
+    return Prepared("".join(f"{line}\r\n" for line in lines if line), labels, uses_zones)
+
+
+def _label(event: dict[str, str]) -> str:
+    name = re.sub(r"\\(?:[nN]|(.))", lambda escape: escape[1] or " ", event.get("SUMMARY", ""))
+    day = _DAY.match(event.get("DTSTART", ""))
+    return f"{one_line(name, 200) or 'an event'} ({'-'.join(day.groups()) if day else 'no date'})"
 
 
 def _tidy(line: str) -> str:

@@ -47,7 +47,7 @@ def _unify_series(event: Any, start: date, home: tzinfo) -> None:
 
     for name in ("EXDATE", "RDATE", "RECURRENCE-ID"):
         # For a date, the packages exclude all occurrences of that day, but also one at its midnight in UTC.
-        keeps_dates = name == "EXDATE" and _has_other_times(event)
+        keeps_dates = name == "EXDATE" and has_other_times(event)
         for line in lines_of(event, name):
             for value in getattr(line, "dts", [line]):
                 if isinstance(value.dt, datetime if keeps_dates else date):
@@ -60,7 +60,7 @@ def _unify_series(event: Any, start: date, home: tzinfo) -> None:
                 rule["UNTIL"] = [last.astimezone(UTC) if isinstance(last, datetime) else last]
 
 
-def _has_other_times(event: Any) -> bool:
+def has_other_times(event: Any) -> bool:
     """Return whether an occurrence may begin at another time of day than the first one."""
     rules = (rule.to_ical() for rule in lines_of(event, "RRULE"))
     return "RDATE" in event or any(unit in rule for rule in rules for unit in (b"HOUR", b"MINUTE", b"SECOND"))

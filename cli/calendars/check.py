@@ -7,13 +7,15 @@ from typing import Final
 
 import click
 
+from fivespot.cli.calendars.remarks import event_warnings
 from fivespot.cli.calendars.sources import read_events, read_sessions
-from fivespot.cli.fleets import load_fleet, require_sound
+from fivespot.cli.fleets import advice_last, load_fleet, require_sound
+from fivespot.cli.output import echo_remarks
 from fivespot.cli.terminal import fold_lines
 from fivespot.core.names import CALENDAR
 from fivespot.core.schedule import compile_schedule
 from fivespot.core.schedule.calendar_end import calendar_end
-from fivespot.core.text import counted
+from fivespot.core.text import counted, listed
 from fivespot.core.tools.calendar.events import EventCalendar
 from fivespot.core.tools.calendar.intervals import differences
 from fivespot.core.tools.calendar.origin import CalendarOrigin, origin_of
@@ -23,6 +25,7 @@ _SHOWN: Final = 20
 """Differences that are printed of one schedule."""
 
 
+@advice_last()
 def compare_manifest(path: str, ics: Path | None) -> None:
     """Compare the schedules of a manifest with the file `ics`, or without it with their exchanges.
 
@@ -45,13 +48,16 @@ def compare_manifest(path: str, ics: Path | None) -> None:
     if not chosen:
         message = f"no schedule in {path} was made from {file}; they were made from {others}"
         raise click.ClickException(message)
+    for origin in chosen:
+        if (end := calendar_end(origin.provider.body)) and (warning := end.warning(datetime.now(UTC))):
+            echo_remarks(warnings=[f"{origin.provider.label}: {warning}"])
+    differing = [origin for origin in chosen if _differs(origin, ics)]
     if others:
         remedy = "name that file with --ics" if ics is None else "compare them in a separate run"
         click.echo(f"Not compared: schedules that were made from {others}; {remedy}.", err=True)
-    for origin in chosen:
-        if (end := calendar_end(origin.provider.body)) and (warning := end.warning(datetime.now(UTC))):
-            click.echo(f"Warning: {origin.provider.label}: {warning}", err=True)
-    if any([_differs(origin, ics) for origin in chosen]):  # noqa: C419 - print all of them
+    if by_hand := [provider.label for provider in fleet.providers if not origin_of(provider)]:
+        click.echo(f"Not compared, because this command did not make them: {listed(by_hand)}.", err=True)
+    if differing:
         raise click.exceptions.Exit(1)
 
 
@@ -67,6 +73,7 @@ def _differs(origin: CalendarOrigin, ics: Path | None) -> bool:
         timezone = compile_schedule(provider.kind, spec).timezone
         file, calendar = read_events(ics, timezone, days, during, margins)
         source = f"{file.name} ({file.source})"
+        echo_remarks(warnings=(f"{provider.label}: {it}" for it in event_warnings(file, calendar, margins)))
     found = differences(provider.kind, spec, calendar.open(), calendar.known())
     if not found:
         click.echo(f"{provider.label}: as {source}, {days[0]} to {days[1]}")

@@ -13,11 +13,12 @@ from fivespot.adapters.calendars.exchanges import ExchangeCalendar
 from fivespot.adapters.calendars.ics import EventFile
 from fivespot.adapters.options import is_given
 from fivespot.cli.calendars.check import compare_manifest
-from fivespot.cli.calendars.sources import read_events, read_sessions, zone_warning
+from fivespot.cli.calendars.remarks import event_notes, event_warnings, zone_warning
+from fivespot.cli.calendars.sources import read_events, read_sessions
 from fivespot.cli.fleets import kustomize_option
 from fivespot.cli.options.instants import SPAN, ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
-from fivespot.cli.output import echo_json, echo_yaml, output_option, span
+from fivespot.cli.output import echo_json, echo_remarks, echo_yaml, output_option, span
 from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED, Kind
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import CALENDAR, CALENDAR_DAYS, CALENDAR_DURING, CALENDAR_MARGINS, CALENDAR_SOURCE
@@ -134,7 +135,8 @@ def command(
 
     With --ics, the command prints the events of an iCalendar file as `overrides` for a schedule of your own.
     With --name, too, it prints a complete TimeBasedSpotSchedule. That is exact to the minute: combine it with
-    yours in the `allOf` of a CompositeSpotSchedule.
+    yours in the `allOf` of a CompositeSpotSchedule. The command names the events that it leaves out or cuts,
+    and the years without an event.
 
     Exchanges need the extra `exchanges`, and files the extra `ical`. If one is missing, the command says how
     to install it.
@@ -229,12 +231,19 @@ def _of_events(
 ) -> dict[str, Any]:
     """Return a schedule, or without a name only its overrides."""
     source, calendar = read_events(path, timezone, years, during, margins)
+    warnings = list(event_warnings(source, calendar, margins))
+    of_zone = zone_warning(source, has_timezone=timezone is not None, has_name=name is not None)
+    if of_zone and source.events:
+        warnings.insert(0, of_zone)
+    echo_remarks(event_notes(source), warnings=(f"{text}." for text in warnings))
     if not source.events:
+        days, left_out = f"between {calendar.first} and {calendar.last}", source.cancelled + source.moments
         raise click.ClickException(
-            f"{path} has no event between {calendar.first} and {calendar.last}; check --years"
+            f"each event of {path} {days} is cancelled or has no length: {', '.join(left_out)}; "
+            "correct the file"
+            if left_out
+            else f"{path} has no event {days}; check {'--years' if source.unused else 'the file'}"
         )
-    if warning := zone_warning(source, has_timezone=timezone is not None, has_name=name is not None):
-        click.echo(f"Warning: {warning}.", err=True)
     spec = spec_of_events(calendar, alone=name is not None)
     comment(
         f"# {one_line(source.name)}, {calendar.first} to {calendar.last}, by the clock of {calendar.zone}; "
@@ -242,7 +251,7 @@ def _of_events(
     )
     if source.cancelled:
         comment(f"# Cancelled, and left out: {', '.join(source.cancelled)}.")
-    if source.moments:
+    if source.moments and not margins:
         comment(f"# Without length, and left out: {', '.join(source.moments)}.")
     if name is None:
         comment(f"# Put it into the spec of a schedule of the zone {calendar.zone}.")

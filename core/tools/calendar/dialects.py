@@ -47,5 +47,5 @@ def whole_minutes(start: datetime, end: datetime, home: tzinfo) -> tuple[datetim
     until_midnight = _LAST_MINUTE in (end.time(), end.astimezone(home).time())
     start, end = start.astimezone(UTC), end.astimezone(UTC)
     if start >= end:
-        return start, end
+        return start.replace(second=0), start.replace(second=0)
     return start.replace(second=0), end.replace(second=0) + _MINUTE * bool(end.second or until_midnight)

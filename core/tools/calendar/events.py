@@ -29,6 +29,11 @@ class CalendarEvent:
     end: datetime
     name: str
 
+    @property
+    def label(self) -> str:
+        """The name for a message; the start, if the event has no name."""
+        return self.name or str(self.start)
+
 
 @attrs.frozen(kw_only=True)
 class EventCalendar:

@@ -1,0 +1,34 @@
+"""The parts of an iCalendar file that the packages pass over, and that are no reason to refuse the file."""
+
+from collections.abc import Iterator, Sequence
+from datetime import datetime
+from typing import Any
+
+from fivespot.adapters.calendars.guesses import name_of
+from fivespot.adapters.calendars.mixed_types import has_other_times
+from fivespot.core.text import listed, one_line
+
+
+def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
+    """Yield warnings on components that are no events, on broken lines, and on series that may get gaps."""
+    others = {
+        one_line(f"{part.name} {part.get('SUMMARY') or part.get('UID') or ''}", 200)
+        for calendar in calendars
+        for part in (calendar.subcomponents if calendar.name == "VCALENDAR" else [calendar])
+        if part.name not in ("VEVENT", "VTIMEZONE")
+    }
+    if others:
+        yield f"left out, because only events are read: {listed(others, 10)}; enter such times as events"
+    events = [event for calendar in calendars for event in calendar.walk("VEVENT")]
+    changed = {str(event.get("UID")) for event in events if "RECURRENCE-ID" in event}
+    for event in events:
+        if broken := [why for name, why in event.errors if not name]:
+            yield f"{name_of(event)}: a line is left out ({one_line(broken[0], 200)}); correct that line"
+        start = event["DTSTART"].dt
+        has_exceptions = "EXDATE" in event or str(event.get("UID")) in changed
+        # The packages find an occurrence by its local time and by its time in UTC, and confuse the two.
+        if has_exceptions and has_other_times(event) and isinstance(start, datetime):
+            yield (
+                f"{name_of(event)}: outside UTC, an excluded or moved occurrence may also remove another "
+                "one within a day; check these days, or write one series for each time of day"
+            )

@@ -1,0 +1,62 @@
+"""What `5spot calendar --ics` says about the events that it leaves out, cuts or changes."""
+
+from collections.abc import Iterator
+from typing import Final
+
+from fivespot.adapters.calendars.ics import EventFile
+from fivespot.core.text import listed, one_line
+from fivespot.core.tools.calendar.coverage import coverage_warnings
+from fivespot.core.tools.calendar.events import EventCalendar
+from fivespot.core.tools.calendar.margins import Margins
+from fivespot.core.zones import canonical
+
+_NAMED: Final = 10
+"""Events that a note names. A shared calendar has thousands of other years."""
+
+
+def event_warnings(file: EventFile, calendar: EventCalendar, margins: Margins) -> Iterator[str]:
+    """Yield a warning wherever the schedule may lack a time that the author of the file meant."""
+    yield from coverage_warnings(calendar)
+    if file.moments:
+        effect = "last only for --before and --after" if margins else "are left out"
+        yield (
+            f"events without a length {effect}: {', '.join(file.moments)}; "
+            "give them an end, or make them all-day events"
+        )
+    yield from file.unread
+
+
+def event_notes(file: EventFile) -> Iterator[str]:
+    """Yield notes on the events that are left out or changed, most likely as the user expects."""
+    for what, names in (
+        ("left out, because they do not occur in these years, or have a newer version", file.unused),
+        ("counted, although they are marked as free or tentative", file.free),
+        ("lengthened to whole minutes, or from 23:59 to midnight", file.rounded),
+    ):
+        if names:
+            yield f"Note: these events are {what}: {listed(names, _NAMED)}."
+
+
+def zone_warning(file: EventFile, *, has_timezone: bool, has_name: bool) -> str | None:
+    """Return a warning if the schedule's zone may be wrong. The flags say which options the user gave."""
+    name = one_line(file.name)
+    is_home = file.home is not None and canonical(file.home) == canonical(str(file.zone))
+    if not (file.needs_zone or has_timezone or has_name or is_home):
+        return (
+            f"these overrides are by the clock of {file.zone}; for a schedule in another zone, add "
+            f"--timezone {file.home or 'ZONE'}"
+        )
+    if not file.needs_zone or (has_timezone and (file.home is None or file.home_is_guessed)):
+        return None
+    if file.home is None or file.home_is_guessed:
+        names = "a time zone only for some events" if file.home else "no single known time zone"
+        return (
+            f"{name} names {names}, so its all-day events and times without a zone are "
+            f"read in {file.zone}; add --timezone with the zone of the machines"
+        )
+    if is_home:
+        return None
+    return (
+        f"{name} names the time zone {file.home}, but its days are read as days of {file.zone}; "
+        f"for those of {file.home}, remove --timezone"
+    )
