@@ -9,7 +9,7 @@ import attrs
 from fivespot.adapters.files.collector import without_garbage_collection
 from fivespot.adapters.files.foreign import is_in_chart, is_meant_as_ours, is_object, names_our_kind
 from fivespot.adapters.files.kustomize import KUSTOMIZATIONS
-from fivespot.adapters.files.paths import Text, problem, read_files
+from fivespot.adapters.files.paths import Text, Unread, problem, read_files
 from fivespot.adapters.files.unreadable import Unreadable
 from fivespot.adapters.files.yaml import read_text
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
@@ -18,12 +18,13 @@ from fivespot.core.tools.fleet import Document, Fleet, Origin, Problem, unlisted
 
 @attrs.frozen
 class Contents:
-    """The documents in files and folders. Fleet describes the other attributes."""
+    """The documents in files and folders, and the `unread` entries. Fleet describes the other attributes."""
 
     documents: list[Document] = attrs.field(factory=list)
     problems: list[Problem] = attrs.field(factory=list)
     skipped_files: list[str] = attrs.field(factory=list)
     ignored_kustomizations: list[str] = attrs.field(factory=list)
+    unread: list[Unread] = attrs.field(factory=list)
 
 
 @without_garbage_collection()
@@ -41,7 +42,7 @@ def load(
     contents = read_contents([paths] if isinstance(paths, str | Path) else paths, kustomize=kustomize)
     return attrs.evolve(
         Fleet.from_documents(contents.documents, contents.problems, allowed),
-        skipped_files=tuple(contents.skipped_files),
+        skipped_files=(*contents.skipped_files, *(entry.file for entry in contents.unread)),
         ignored_kustomizations=tuple(contents.ignored_kustomizations),
     )
 
@@ -52,6 +53,8 @@ def read_contents(paths: Sequence[str | Path], *, kustomize: bool = False) -> Co
     for text in read_files(paths, kustomize=kustomize):
         if isinstance(text, Problem):
             contents.problems.append(text)
+        elif isinstance(text, Unread):
+            contents.unread.append(text)
         else:
             _add(contents, text)
     return contents
@@ -83,7 +86,7 @@ def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
     chart = is_in_chart(text.file)
     if broken:
         return not names_our_kind(text.content.decode("latin-1"), chart=chart)
-    return chart or not all(map(is_object, values))
+    return chart or not values or not all(map(is_object, values))
 
 
 def _parts(text: Text) -> Iterator[tuple[Any, Origin, str] | Problem]:

@@ -13,14 +13,13 @@ import attrs
 
 from fivespot.adapters.files.encoding import as_utf8
 from fivespot.adapters.files.kustomize import KUSTOMIZATIONS, build, kustomized_folder
+from fivespot.adapters.files.unread import ENDINGS, why_unread
 from fivespot.core.encodings import is_marked_utf16
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.tools.fleet import Problem
 
 MAX_BYTES: Final = 64 * 2**20
 """A larger file is refused; 10,000 machines as `kubectl get -o yaml` prints them are 40 MB."""
-
-_ENDINGS: Final = (".yaml", ".yml", ".json")
 
 
 @attrs.frozen
@@ -38,29 +37,45 @@ class Text:
     fault: Problem | None = None
 
 
+@attrs.frozen
+class Unread:
+    """An entry of a folder that may hold manifests, and why it was not read."""
+
+    file: str
+    reason: str
+
+    def __str__(self) -> str:
+        return f"{self.file} is not read, because {self.reason}; to read it, give it as a path of its own"
+
+
 def problem(file: str, line: int, value: Any, remedy: str, field: str = "") -> Problem:
     """Return why a file, or an object in it, cannot be read; line 0 means the whole file."""
     return Problem(file=file, line=line, object="", field=field, value=value, remedy=remedy)
 
 
-def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Iterator[Text | Problem]:
+def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Iterator[Text | Problem | Unread]:
     """Return the texts of `paths` in order, each file once; `-` is standard input.
 
     With `kustomize`, a folder with a kustomization gives one text: what kustomize builds.
     """
     seen: set[str] = set()
+    passed: list[Path] = []
     for named in dict.fromkeys(os.fspath(path) for path in paths):
         if kustomize and (folder := kustomized_folder(named)):
             yield _built(folder)
             continue
         in_folder = os.path.isdir(named)  # noqa: PTH112 - Path.is_dir raises
-        for files in _files(named) if in_folder else [named]:
+        for files in _files(named, seen, passed) if in_folder else [named]:
             if isinstance(files, Problem):
                 yield files
             elif (identity := files if files == "-" else os.path.realpath(files)) not in seen:
                 seen.add(identity)
                 text = read_file(files)
                 yield attrs.evolve(text, in_folder=in_folder) if isinstance(text, Text) else text
+    # Only now is it known what another path, or a link to a file, has read.
+    for path in dict.fromkeys(passed):
+        if reason := why_unread(path, seen):
+            yield Unread(_name(str(path)), reason)
 
 
 def _built(folder: Path) -> Text | Problem:
@@ -73,23 +88,30 @@ def _built(folder: Path) -> Text | Problem:
         return _unreadable(name, error)
 
 
-def _files(folder: str) -> Iterator[str | Problem]:
-    """Return the manifests below a folder, and what keeps others from being read."""
+def _files(folder: str, seen: set[str], passed: list[Path]) -> Iterator[str | Problem]:
+    """Return the manifests below a folder, and what keeps others from being read.
+
+    Add the real path of each visited folder to `seen`, and the entries that may be left out to `passed`.
+    """
     errors: list[OSError] = []
     empty = True
     for parent, folders, names in os.walk(folder, onerror=errors.append):
+        seen.add(os.path.realpath(parent))
+        passed += (Path(parent, name) for name in sorted(folders))
         folders[:] = sorted(name for name in folders if not name.startswith("."))
         for name in sorted(names):
             path = os.path.join(parent, name)  # noqa: PTH118 - a name that was given as `./x` stays so
             # Opening a named pipe blocks until another process writes to it.
-            if (name.endswith(_ENDINGS) or name in KUSTOMIZATIONS) and not Path(path).is_fifo():
+            if (name.endswith(ENDINGS) or name in KUSTOMIZATIONS) and not Path(path).is_fifo():
                 empty = False
                 yield path
+            else:
+                passed.append(Path(path))
     for error in errors:
         yield _unreadable(os.fspath(error.filename), error)
     if empty and not errors:
         yield problem(
-            _name(folder), 0, None, f"the folder holds no manifests; those end in {', '.join(_ENDINGS)}"
+            _name(folder), 0, None, f"the folder holds no manifests; those end in {', '.join(ENDINGS)}"
         )
 
 

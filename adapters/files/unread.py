@@ -1,0 +1,49 @@
+"""What the reader of a folder passes over, although a user could expect it to be read."""
+
+import os
+import re
+from collections.abc import Collection
+from pathlib import Path
+from typing import Final
+
+from fivespot.core.names import MACHINE_GROUP
+
+ENDINGS: Final = (".yaml", ".yml", ".json")
+
+_HEAD_BYTES: Final = 2**18
+_START: Final = re.compile(r"(?:\s|#.*|---)*+(?:\{|(?:apiVersion|kind|metadata|spec|items):)")
+"""The start of a manifest. A README that quotes a manifest starts otherwise."""
+_OURS: Final = re.compile(rf"""apiVersion["']?: *["']?(?:\w+\.)?{re.escape(MACHINE_GROUP)}/""")
+
+
+def why_unread(path: Path, read: Collection[str]) -> str | None:
+    """Return why an entry of a folder was passed over; None if no manifest of 5-Spot seems to be lost.
+
+    Args:
+        path: the entry.
+        read: the real paths of the files and folders that were read.
+    """
+    if os.path.realpath(path) in read:
+        return None
+    if not os.path.isdir(path):  # noqa: PTH112 - Path.is_dir raises
+        if path.name.endswith(ENDINGS):
+            return "it is a named pipe"
+        return f"its name ends in none of {', '.join(ENDINGS)}" if _looks_like_ours(path) else None
+    if not path.name.startswith("."):
+        # The reader reports a folder that may not be read.
+        return "it is a link to a folder" if path.is_symlink() else None
+    files = (Path(top, name) for top, _, names in os.walk(path) for name in names if name.endswith(ENDINGS))
+    has_ours = any(_looks_like_ours(file) and os.path.realpath(file) not in read for file in files)
+    return "it is a hidden folder" if has_ours else None
+
+
+def _looks_like_ours(path: Path) -> bool:
+    try:
+        if not path.is_file():
+            return False
+        with path.open("rb") as file:
+            # This drops a byte order mark, and the second bytes of UTF-16.
+            text = file.read(_HEAD_BYTES).decode("ascii", "ignore").replace("\0", "")
+    except OSError:
+        return False
+    return bool(_START.match(text) and _OURS.search(text))
