@@ -2,21 +2,23 @@
 
 import click
 
-from fivespot.cli.fleets import load_documents, path_arguments, require_sound
-from fivespot.cli.output import echo_manifests, output_option
-from fivespot.core.text import one_line
+from fivespot.cli.fleets import advice_last, load_documents, path_arguments, require_sound
+from fivespot.cli.output import echo_manifests, echo_remarks, output_option
+from fivespot.core.text import listed, one_line
 
 
 @click.command("migrate")
 @path_arguments("PATH...")
 @output_option("yaml", "json")
+@advice_last()
 def command(paths: tuple[str, ...], output: str) -> None:
     """Convert manifests of finos/5-spot v1alpha1 and of earlier releases.
 
     PATH is a file, a folder with everything below it, or - for standard input.
 
     In v1alpha1, the schedule is a part of the ScheduledMachine. Now it is an object of its own. Each machine
-    gets a TimeBasedSpotSchedule with its name.
+    gets a TimeBasedSpotSchedule with its name. The machine loses its status, and the metadata that the
+    cluster writes again. A warning names each other field that is left out.
 
     A PrometheusSpotSchedule loses `tls` and `bearerTokenSecretRef`. The flags of `5spot provider run` that
     replace them and `url` are printed on standard error.
@@ -26,14 +28,17 @@ def command(paths: tuple[str, ...], output: str) -> None:
     If a cluster would refuse one of the objects, the command prints the reasons on standard error, and no
     manifest.
     """
+    from fivespot.adapters.files.comments import has_comments  # noqa: PLC0415
     from fivespot.core.tools.fleet import Fleet  # noqa: PLC0415
-    from fivespot.core.tools.migration import migrate, without_credentials  # noqa: PLC0415
+    from fivespot.core.tools.migration import loss_warning, migrate, without_credentials  # noqa: PLC0415
 
     documents, problems = load_documents(paths)
     migrated = list(migrate(documents))
     require_sound(Fleet.from_documents(migrated, problems), paths, "migrated")
     converted = [without_credentials(document.body) for document in migrated]
     echo_manifests((body for body, _ in converted), output)
-    for _, note in converted:
-        if note:
-            click.echo(one_line(note), err=True)
+    notes = [note for _, note in converted if note]
+    if files := list(filter(has_comments, {document.origin.file for document in documents})):
+        notes.append(f"Note: the comments of {listed(files, 10)} are left out; copy those that you need")
+    losses = filter(None, (loss_warning(document.body) for document in documents))
+    echo_remarks(map(one_line, notes), warnings=map(one_line, losses))

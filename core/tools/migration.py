@@ -8,10 +8,19 @@ from fivespot.core.api.kinds import PROMETHEUS, TIME_BASED
 from fivespot.core.api.providers import PrometheusSpec
 from fivespot.core.decision.reading.fields import part
 from fivespot.core.deprecated.prometheus import CREDENTIAL_FIELDS
-from fivespot.core.names import LAST_APPLIED, MACHINE_API_VERSION, MACHINE_KIND, OLD_API_VERSION
-from fivespot.core.tools.fleet import Document, Origin
+from fivespot.core.names import FINALIZER, LAST_APPLIED, MACHINE_API_VERSION, MACHINE_KIND, OLD_API_VERSION
+from fivespot.core.tools.fleet import Document, Origin, object_label
 
 _OF_A_MANIFEST: Final = ("name", "namespace", "labels", "annotations")
+_OF_THE_SERVER: Final = (
+    "uid",
+    "resourceVersion",
+    "generation",
+    "creationTimestamp",
+    "managedFields",
+    "selfLink",
+)
+_OF_AN_OBJECT: Final = ("apiVersion", "kind", "metadata", "spec", "status")
 
 
 def migrate(documents: Iterable[Document]) -> Iterator[Document]:
@@ -21,13 +30,48 @@ def migrate(documents: Iterable[Document]) -> Iterator[Document]:
     """
     for document in documents:
         body = document.body
-        if body.get("apiVersion") != OLD_API_VERSION or body.get("kind") != MACHINE_KIND:
-            yield document
-        elif "kind" in part(part(body, "spec"), "schedule"):
+        if _has_own_schedule(body):
+            yield from _split(body, document.origin)
+        elif _is_old(body):
             # The machine refers to a schedule already, so only its version is old.
             yield Document({**body, "apiVersion": MACHINE_API_VERSION}, document.origin)
         else:
-            yield from _split(body, document.origin)
+            yield document
+
+
+def loss_warning(body: Mapping[str, Any]) -> str:
+    """Return a warning on the fields that the conversion of a document leaves out or replaces, or "".
+
+    Fields that the API server or the controller writes again are no loss.
+    """
+    metadata, spec = part(body, "metadata"), part(body, "spec")
+    lost, remedy = [], "check the output before you apply it"
+    if _is_prometheus(body):
+        lost = [f"spec.{key}" for key in CREDENTIAL_FIELDS if spec.get(key)]
+        remedy = "give the provider the flags below"
+    elif _has_own_schedule(body):
+        lost = [key for key in body if key not in _OF_AN_OBJECT]
+        lost += (
+            f"metadata.{key}"
+            for key, value in metadata.items()
+            if key not in (*_OF_A_MANIFEST, *_OF_THE_SERVER) and value not in (None, [], [FINALIZER])
+        )
+        enabled = part(spec, "schedule").get("enabled", True)
+        if enabled is not True and spec.get("enabled", enabled) != enabled:
+            lost.append("spec.enabled (spec.schedule.enabled replaces it)")
+    return f"{object_label(body)} loses {', '.join(lost)}; {remedy}" if lost else ""
+
+
+def _is_old(body: Mapping[str, Any]) -> bool:
+    return (body.get("apiVersion"), body.get("kind")) == (OLD_API_VERSION, MACHINE_KIND)
+
+
+def _has_own_schedule(body: Mapping[str, Any]) -> bool:
+    return _is_old(body) and "kind" not in part(part(body, "spec"), "schedule")
+
+
+def _is_prometheus(body: Mapping[str, Any]) -> bool:
+    return (body["apiVersion"], body["kind"]) == (PROMETHEUS.api_version, PROMETHEUS.name)
 
 
 def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str]:
@@ -35,7 +79,7 @@ def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str
 
     `url` stays: without it, the query would be sent to whichever server the operator has named.
     """
-    if (body["apiVersion"], body["kind"]) != (PROMETHEUS.api_version, PROMETHEUS.name):
+    if not _is_prometheus(body):
         return body, ""
     flags, metadata = decode_valid(body["spec"], PrometheusSpec).flags(), body["metadata"]
     spec = {key: value for key, value in body["spec"].items() if key not in CREDENTIAL_FIELDS}

@@ -103,3 +103,21 @@ def test_machine_with_a_reference_gets_only_the_version(tmp_path: Path) -> None:
     machine = builders.scheduled_machine()
     ended = run("migrate", written(tmp_path, machine | {"apiVersion": "5spot.finos.org/v1alpha1"}))
     assert list(yaml.safe_load_all(ended.out)) == [machine]
+
+
+def test_lost_fields_are_named(tmp_path: Path) -> None:
+    machine = old(enabled=False) | {"killSwitch": True}
+    machine["metadata"] |= {"lables": {"a": "b"}, "finalizers": ["example.com/backup"]}
+    machine["spec"]["enabled"] = True
+    ended = run("migrate", written(tmp_path, machine, old("desk-8")))
+    (line,) = ended.err.splitlines()
+    assert ended.status == 0
+    assert line.startswith("Warning: ScheduledMachine floor-2/desk-7 loses killSwitch, ")
+    one_line(line, "metadata.lables", "metadata.finalizers", "spec.enabled")
+
+
+def test_file_that_loses_comments_is_named(tmp_path: Path) -> None:
+    path = written(tmp_path, old(), OTHER | {"stringData": {"script": "#!/bin/sh\n# a value\n"}})
+    assert run("migrate", path).err == ""
+    path.write_text(f"# ask the desk first\n{path.read_text()}")
+    assert f"the comments of {path} are left out" in run("migrate", path).err

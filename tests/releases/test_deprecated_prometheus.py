@@ -73,6 +73,8 @@ def test_migrate_turns_credentials_into_flags(tmp_path: Path) -> None:
     done = run("migrate", file)
     assert (done.status, yaml.safe_load(done.out)["spec"]) == (0, kept)
     assert done.err == (
+        "Warning: PrometheusSpotSchedule lab/idle loses spec.tls, spec.bearerTokenSecretRef; "
+        "give the provider the flags below\n"
         "PrometheusSpotSchedule lab/idle: start `5spot provider run` with "
         "--prometheus-url https://prometheus.example.com, "
         "--prometheus-token-file FILE (key value of Secret reader), "
