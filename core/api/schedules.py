@@ -121,10 +121,14 @@ class DateOverride:
         ),
     )
     name: str | None = prop("A name for people.", default=None, bounds=Bounds(max_length=MAX_NAME_LENGTH))
-    open: str | None = prop("The schedule is closed before this local time.", default=None, bounds=START)
-    close: str | None = prop("The schedule is closed from this local time on.", default=None, bounds=END)
+    open: str | None = prop(
+        "The windows of these dates start no earlier than this local time.", default=None, bounds=START
+    )
+    close: str | None = prop(
+        "The windows of these dates end no later than this local time.", default=None, bounds=END
+    )
     windows: tuple[OverrideWindow, ...] | None = prop(
-        "Windows that replace the usual ones. An empty list means closed.",
+        "Windows that replace the usual ones. With an empty list, no window starts on these dates.",
         default=None,
         bounds=_at_most(100),
     )
@@ -177,18 +181,16 @@ class _DatedSpec:
         bounds=_at_most(MAX_ENTRIES),
     )
     holidays: tuple[str, ...] = prop(
-        "Dates on which the schedule is closed. A range is written a/b.",
+        "Dates on which no window starts. The night before lasts until its end. A range is written a/b.",
         default=(),
         bounds=_at_most(MAX_ENTRIES, _DATES),
     )
     overrides: tuple[DateOverride, ...] = prop(
         "Dates with other windows.", default=(), bounds=_at_most(MAX_ENTRIES)
     )
-    valid_from: str | None = prop(
-        "First date on which the schedule can be active.", default=None, bounds=_DATE
-    )
+    valid_from: str | None = prop("First date whose windows count.", default=None, bounds=_DATE)
     valid_through: str | None = prop(
-        "Last date on which the schedule can be active.", default=None, bounds=_DATE
+        "Last date whose windows count. Its night lasts until its end.", default=None, bounds=_DATE
     )
 
 

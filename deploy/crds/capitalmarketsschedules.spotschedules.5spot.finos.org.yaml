@@ -104,7 +104,7 @@ spec:
                   - days
                 maxItems: 1000
               holidays:
-                description: Dates on which the schedule is closed. A range is written a/b.
+                description: Dates on which no window starts. The night before lasts until its end. A range is written a/b.
                 type: array
                 items:
                   type: string
@@ -138,17 +138,17 @@ spec:
                       type: string
                       maxLength: 253
                     open:
-                      description: The schedule is closed before this local time.
+                      description: The windows of these dates start no earlier than this local time.
                       type: string
                       pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
                       maxLength: 5
                     close:
-                      description: The schedule is closed from this local time on.
+                      description: The windows of these dates end no later than this local time.
                       type: string
                       pattern: ^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$
                       maxLength: 5
                     windows:
-                      description: Windows that replace the usual ones. An empty list means closed.
+                      description: Windows that replace the usual ones. With an empty list, no window starts on these dates.
                       type: array
                       items:
                         description: Opening hours on the dates of an override.
@@ -178,12 +178,12 @@ spec:
                   - dates
                 maxItems: 1000
               validFrom:
-                description: First date on which the schedule can be active.
+                description: First date whose windows count.
                 type: string
                 pattern: ^(([0-9]{3}[1-9]|[0-9]{2}[1-9]0|[0-9][1-9]00|[1-9]000)-((0[13578]|1[02])-(0[1-9]|[12][0-9]|3[01])|(0[469]|11)-(0[1-9]|[12][0-9]|30)|02-(0[1-9]|1[0-9]|2[0-8]))|([0-9]{2}(0[48]|[2468][048]|[13579][26])|(0[48]|[2468][048]|[13579][26])00)-02-29)$
                 maxLength: 10
               validThrough:
-                description: Last date on which the schedule can be active.
+                description: Last date whose windows count. Its night lasts until its end.
                 type: string
                 pattern: ^(([0-9]{3}[1-9]|[0-9]{2}[1-9]0|[0-9][1-9]00|[1-9]000)-((0[13578]|1[02])-(0[1-9]|[12][0-9]|3[01])|(0[469]|11)-(0[1-9]|[12][0-9]|30)|02-(0[1-9]|1[0-9]|2[0-8]))|([0-9]{2}(0[48]|[2468][048]|[13579][26])|(0[48]|[2468][048]|[13579][26])00)-02-29)$
                 maxLength: 10
