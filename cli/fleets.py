@@ -121,6 +121,7 @@ def load_documents(paths: Sequence[str]) -> tuple[list["Document"], list["Proble
     ctx = click.get_current_context(silent=True)
     with progress("reading manifests"):
         contents = read_contents(paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False))
+    echo_remarks(warnings=map(str, contents.unread))
     if files := contents.ignored_kustomizations:
         text = (
             f"{listed(files)} {'is' if len(files) == 1 else 'are'} not applied, "

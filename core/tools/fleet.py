@@ -127,7 +127,7 @@ class Problem:
 
 @attrs.frozen(kw_only=True)
 class Provider:
-    """A provider object of any kind in the provider group."""
+    """A provider object of any kind in the provider group. An edit of `body` changes its fleet: copy it."""
 
     kind: str
     api_version: str
@@ -245,7 +245,7 @@ class Fleet:
 
     Attributes:
         skipped: number of objects of each kind that 5-Spot does not define.
-        skipped_files: files of folders that are no manifests, such as a chart's values.
+        skipped_files: entries of folders that were left out, such as a chart's values or a link to a folder.
         ignored_kustomizations: kustomization files that were found, but not applied.
     """
 

@@ -157,3 +157,8 @@ def test_schedule_without_timezone_gets_only_a_note(tmp_path: Path) -> None:
         done = run("lint", written(tmp_path, nights, builders.scheduled_machine()))
         assert done.out.count("note: TimeBasedSpotSchedule default/nights: spec.timezone: not set") == notes
         assert "0 warnings" in done.err
+
+
+def test_link_to_a_folder_is_named(tmp_path: Path) -> None:
+    (tmp_path / "more").symlink_to(EXAMPLES)
+    assert run("lint", tmp_path).err.startswith(f"Warning: {tmp_path}/more is not read")
