@@ -1,139 +1,32 @@
 """`5spot init`: the manifests of a fleet, from a spreadsheet or from the Nodes of a cluster."""
 
-import os
-import re
-from collections.abc import Callable, Mapping, Sequence
-from datetime import timedelta
-from pathlib import Path
-from typing import IO, Any, BinaryIO, Final
+from collections.abc import Mapping
+from typing import BinaryIO
 
 import attrs
 import click
-from click.core import ParameterSource
 
-from fivespot.cli.commands.init_nodes import Wish, print_machines
-from fivespot.cli.fleets import PATH, kustomize_option, load_documents, require_no_problems, require_sound
+from fivespot.cli.commands import init_options
+from fivespot.cli.commands.init_nodes import print_machines
+from fivespot.cli.commands.init_pattern import Wish, built_in_pattern, file_pattern
+from fivespot.cli.commands.init_sheet import print_rows
+from fivespot.cli.fleets import PATH, kustomize_option
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import SPAN, ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
-from fivespot.cli.options.selection import checked_selector
-from fivespot.cli.output import echo_manifests, output_option
-from fivespot.cli.terminal import progress
-from fivespot.core import zones
+from fivespot.cli.output import output_option
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.api.cores import cores_in
-from fivespot.core.errors import InvalidSpec
-from fivespot.core.protocol.duties import AWAY_FOR, FLAG_TRIGGERS, KEEP_AWAKE, LOAD, TRIGGERS, WAKE_UP
-from fivespot.core.text import counted, listed
-from fivespot.core.tools.fleet import Fleet
-from fivespot.core.tools.inventory.choice import names_in
-from fivespot.core.tools.inventory.columns import COLUMNS
-from fivespot.core.tools.inventory.labels import inherited_columns, without_own_labels
-from fivespot.core.tools.inventory.manifests import manifests_of
-from fivespot.core.tools.inventory.notes import cell_notes, line_notes
-from fivespot.core.tools.inventory.pattern import (
-    FleetPattern,
-    default_pattern,
-    for_cluster,
-    pattern_in,
-    with_value,
-    without_state,
-)
-from fivespot.core.tools.inventory.reclaim import (
-    agent_note,
-    duration_text,
-    rejoin_field,
-    waits_for_owner,
-    with_reclaim,
-)
-from fivespot.core.tools.inventory.reservation import DISK, MEMORY, SIZE, with_reservation
-from fivespot.core.tools.inventory.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
-from fivespot.core.tools.inventory.spelling import label_key
+from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, LOAD, TRIGGERS, WAKE_UP
+from fivespot.core.text import warning
+from fivespot.core.tools.inventory.pattern import for_cluster, with_schedule_name, with_value
+from fivespot.core.tools.inventory.reclaim import with_reclaim
+from fivespot.core.tools.inventory.reservation import DISK, MEMORY, with_reservation
 from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
-from fivespot.core.tools.linting.reservation import reserves_memory
-
-_K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0s\.[0-9]+")
-_ONLY_WITH_SHEET: Final = {
-    "cluster_name": "--context chooses the cluster of the Nodes",
-    **dict.fromkeys(("label_columns", "mapped"), "Nodes have no columns"),
-    **dict.fromkeys(
-        ("k0s_version", "reserve_memory", "reserve_disk"),
-        "5-Spot does not install the kubelet of such a Node",
-    ),
-}
-_ONLY_WITH_NODES: Final = {
-    "programs": "a sheet has the column programs",
-    "away_for": "with Cluster API, no agent can report between two loans; use --nodes, or --rejoin instead",
-    "on_load": "it needs --away-for, and so a plain Node; use --nodes",
-    "wake_up": "with Cluster API, no agent can set a timer between two loans; use --nodes, or --keep-awake",
-    **dict.fromkeys(
-        ("overwrite", "kubeconfig", "context", "acting_as", "as_group"), "a sheet is read without a cluster"
-    ),
-}
-
-
-class _SheetFile(click.File):
-    """The file of a sheet. After --nodes, the argument is more likely a second name."""
-
-    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> IO[Any]:
-        """Open the file."""
-        if (
-            ctx is not None
-            and (nodes := ctx.params.get("nodes"))
-            and value != "-"
-            and not Path(value).exists()
-        ):
-            raise click.UsageError(f"put commas between the names: --nodes {nodes[-1]},{value}", ctx)
-        return super().convert(value, param, ctx)
-
-
-def _size(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
-    if text is not None and not SIZE.fullmatch(text):
-        raise click.BadParameter(f"{text!r}: write a size above 0 with Mi, Gi or Ti, such as 8Gi")
-    return text
-
-
-def _rejoin(_context: click.Context, _option: click.Parameter, text: str | None) -> dict[str, str]:
-    try:
-        return {} if text is None else rejoin_field(text)
-    except InvalidSpec as error:
-        raise click.BadParameter(f"{text!r}: {error.remedy}") from error
-
-
-def _away_for(_context: click.Context, _option: click.Parameter, span: timedelta | None) -> str | None:
-    try:
-        return None if span is None else duration_text(span)
-    except InvalidSpec as error:
-        raise click.BadParameter(error.remedy) from error
-
-
-def _cores(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
-    if text is not None and cores_in(text) is None:
-        raise click.BadParameter(f"{text!r}: write a number of cores above 0, such as 500m, 2 or 1.5")
-    return text
-
-
-def _trigger_options(function: Callable[..., None]) -> Callable[..., None]:
-    for it in reversed(FLAG_TRIGGERS):
-        text = f"Give the host back at {it.event}.  [default: that of --like; else no]"
-        function = click.option(it.option, it.key, is_flag=True, help=text)(function)
-    return function
-
-
-def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[str]) -> dict[str, str]:
-    mapped: dict[str, str] = {}
-    for text in texts:
-        column, _, heading = map(column_name, text.partition("="))
-        if not column or not heading:
-            raise click.BadParameter(f"{text!r}: write COLUMN=HEADING, such as address=DNSHostName")
-        if mapped.setdefault(column, heading) != heading:
-            raise click.BadParameter(f"{text!r}: {column} is {mapped[column]} already; remove one")
-    return mapped
 
 
 @click.command("init")
-@click.argument("sheet", type=_SheetFile("rb"), metavar="[SHEET]", required=False)
+@click.argument("sheet", type=init_options.SheetFile("rb"), metavar="[SHEET]", required=False)
 @click.option(
     "--nodes",
     multiple=True,
@@ -149,11 +42,11 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
     help="With --nodes: a program that gives the host back. May be repeated.  "
     "[default: those of --like; else none]",
 )
-@_trigger_options
+@init_options.trigger_options
 @click.option(
     "--on-load",
     metavar="CORES",
-    callback=_cores,
+    callback=init_options.cores,
     help="With --nodes: give the host back when its users' programs use more than this many cores, such as "
     "500m. Needs --away-for, and sets ownerFirst.  [default: that of --like; else no]",
 )
@@ -161,7 +54,7 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
     "--away-for",
     type=SPAN,
     metavar="DURATION",
-    callback=_away_for,
+    callback=init_options.away_for,
     help="With --nodes: lend a host only when its owner has been away for this long, such as 10m, also after "
     "a reclaim. Needs --program, --on-unlock or --on-load.  "
     "[default: that of --like; else do not wait]",
@@ -181,15 +74,15 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
 @click.option(
     "--rejoin",
     metavar="WHEN",
-    callback=_rejoin,
+    callback=init_options.rejoin,
     help="When a reclaimed machine is lent again: next-window, or after a time such as 2h.  "
     "[default: that of --like; else when a person releases it, or by --away-for]",
 )
 @click.option(
     "--overwrite",
     is_flag=True,
-    help="With --nodes: also print the schedules and machines that would replace those of the cluster.  "
-    "[default: leave them out]",
+    help="Also print the schedules and machines that would replace those of the cluster. Use it for a file "
+    "in Git. With SHEET, no cluster is read then.  [default: leave them out]",
 )
 @click.option(
     "--cluster",
@@ -215,6 +108,12 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
     "--timezone", type=ZONE, help="Time zone of the schedule; not with --like.  [default: this computer's]"
 )
 @click.option(
+    "--schedule",
+    type=OBJECT,
+    metavar="NAME",
+    help="The name of the schedule.  [default: that of --like; else out-of-hours]",
+)
+@click.option(
     "--k0s-version",
     metavar="VERSION",
     help="Such as v1.37.2+k0s.0; not with --like.  [default: the newest at each join]",
@@ -231,7 +130,7 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
     "mapped",
     multiple=True,
     metavar="COLUMN=HEADING",
-    callback=_mapping,
+    callback=init_options.mapping,
     help="Read a column from another heading, such as 'name=Asset Tag'. An unknown column becomes a label. "
     "May be repeated.  [default: none]",
 )
@@ -243,14 +142,14 @@ def _mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[
 @click.option(
     "--reserve-memory",
     metavar="SIZE",
-    callback=_size,
+    callback=init_options.size,
     help="Memory that the kubelet keeps for the owner, such as 8Gi; less than the smallest host has.  "
     "[default: that of --like; else none]",
 )
 @click.option(
     "--reserve-disk",
     metavar="SIZE",
-    callback=_size,
+    callback=init_options.size,
     help="The same for the kubelet's disk, such as 50Gi.  [default: that of --like; else none]",
 )
 @group_options
@@ -270,6 +169,7 @@ def command(
     namespace: str | None,
     like: str | None,
     timezone: str | None,
+    schedule: str | None,
     k0s_version: str | None,
     label_columns: tuple[str, ...],
     mapped: Mapping[str, str],
@@ -297,9 +197,11 @@ def command(
 
     A row that begins with # is left out.
 
-    With --nodes, the hosts are plain Nodes, and need no Cluster API. The command only
-    reads the cluster, and leaves out what would replace a schedule or a machine there. On
-    standard error, it prints the command by which the Nodes consent to be lent.
+    The command only reads the cluster, and leaves out what would replace a schedule or a
+    machine there. A sheet also works without a cluster; then all objects are printed.
+
+    With --nodes, the hosts are plain Nodes, and need no Cluster API. Standard error names
+    the pods that 5-Spot will evict, and the command by which the Nodes consent to be lent.
 
     \b
       5spot init --nodes desk-7 --program blender --on-unlock \\
@@ -307,19 +209,23 @@ def command(
 
     Exit status: 1 if a row or a name is wrong, or if there is nothing to print.
     """  # noqa: D301 - \b is click's mark for a block
-    _require_one_source(sheet, nodes)
+    init_options.require_one_source(sheet, nodes)
     if like is not None and (timezone or k0s_version):
         raise click.UsageError(
             "--like takes the schedule and the version from its file; remove --timezone and --k0s-version"
         )
     if like is not None:
-        pattern, notes = _like(like, allowed, for_nodes=sheet is None)
+        pattern, notes = file_pattern(like, allowed, for_nodes=sheet is None)
     elif sheet is not None and cluster_name is None:
         raise click.UsageError("--cluster is missing: 5spot init hosts.csv --cluster NAME")
     else:
-        pattern, notes = _default(cluster_name, timezone, k0s_version)
+        pattern, notes = built_in_pattern(cluster_name, timezone, k0s_version)
     if cluster_name is not None:
-        pattern = for_cluster(pattern, cluster_name)
+        before, pattern = pattern.machine["spec"], for_cluster(pattern, cluster_name)
+        lost = before.keys() - pattern.machine["spec"].keys()
+        notes += [warning(f"not copied, because --cluster names another cluster: spec.{key}") for key in lost]
+    if schedule is not None:
+        pattern = with_schedule_name(pattern, schedule)
     if namespace is not None:
         pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, "metadata.namespace", namespace))
     if taint:
@@ -336,150 +242,16 @@ def command(
     if sizes := {name: size for name, size in ((MEMORY, reserve_memory), (DISK, reserve_disk)) if size}:
         pattern = attrs.evolve(pattern, machine=with_reservation(pattern.machine, sizes))
     notes += taint_notes(pattern.machine)
-    if sheet is None:
-        _require_agent(pattern, has_programs=bool(programs), give="--program NAME")
-        pattern, label_notes = without_own_labels(pattern, (), ())
-        notes += label_notes
-        wish = Wish(nodes=nodes, pattern=pattern, notes=notes, own_zone=bool(timezone), overwrite=overwrite)
-        print_machines(wish, cluster, programs=programs, allowed=allowed, output=output)
-        return
-    notes += _memory_notes(pattern)
-    labels = [*dict.fromkeys([*map(column_name, label_columns), *(it for it in mapped if it not in COLUMNS)])]
-    inherited = [column_name(key) for key in pattern.machine["metadata"].get("labels", {})]
-    read = read_sheet(sheet.read(MAX_BYTES + 1), sheet.name, mapped, [*COLUMNS, *labels, *inherited])
-    rows = read.rows
-    has_programs = any("programs" in row.cells for row in rows)
-    _require_agent(pattern, has_programs=has_programs, give="the column programs")
-    labels += [name for name in inherited_columns(pattern, rows) if name not in labels]
-    _require_labels(read, labels, mapped)
-    if like is not None:
-        pattern, label_notes = without_own_labels(pattern, rows, labels)
-        notes += label_notes + _copy_notes(pattern)
-    notes += _column_notes(read, labels)
-    if like is None and (note := agent_note(pattern.machine, has_programs=has_programs)):
-        notes.append(f"{note}; see docs/agent.md")
-    with progress(f"writing {counted(len(rows), 'machine')}"):
-        manifests, problems = manifests_of(
-            rows, pattern, file=sheet.name, label_columns=labels, allowed=allowed
-        )
-        require_no_problems(problems, "printed")
-        echo_manifests(manifests, output)
-    notes += line_notes(read) + cell_notes(rows, labels)
-    notes.append(
-        "an apply replaces schedules and machines of the same names; preview it with `5spot diff FILE`"
+    may_rename = bool(timezone) and schedule is None
+    wish = Wish(
+        pattern=pattern,
+        notes=notes,
+        may_rename=may_rename,
+        overwrite=overwrite,
+        allowed=allowed,
+        output=output,
     )
-    click.echo(f"{counted(len(rows), 'machine')} " + "\n".join(notes), err=True)
-
-
-def _require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
-    """Refuse SHEET with --nodes, neither of them, and the options of the one that is not given."""
-    if (sheet is None) == (not nodes):
-        raise click.UsageError(f"give SHEET or --nodes NAME{'' if sheet is None else ', but not both'}")
-    for text in nodes:
-        if not names_in(text):
-            checked_selector(text, "--nodes")
-    refused, source = (_ONLY_WITH_SHEET, "--nodes") if nodes else (_ONLY_WITH_NODES, "SHEET")
-    context = click.get_current_context()
-    for option in context.command.params:
-        name = option.name or ""
-        if name in refused and context.get_parameter_source(name) is ParameterSource.COMMANDLINE:
-            raise click.UsageError(f"{option.opts[0]} does not work with {source}: {refused[name]}")
-
-
-def _require_agent(pattern: FleetPattern, *, has_programs: bool, give: str) -> None:
-    """Refuse the options that need the node agent, if the machines get none."""
-    given = click.get_current_context().params
-    if given[LOAD.key] and not waits_for_owner(pattern.machine):
-        raise click.UsageError("--on-load needs --away-for: for how long the load has to be low, such as 10m")
-    for option in ("--away-for", "--keep-awake", "--wake-up"):
-        if given[option[2:].replace("-", "_")] and not agent_note(pattern.machine, has_programs=has_programs):
-            others = " or ".join(it.option for it in FLAG_TRIGGERS)
-            raise click.UsageError(
-                f"{option} needs the node agent, which watches for the owner: add {give} or {others}"
-            )
-
-
-def _default(
-    cluster: str | None, timezone: str | None, version: str | None
-) -> tuple[FleetPattern, list[str]]:
-    """Return the default pattern, and what the user must know about it."""
-    timezone = zones.canonical(timezone or _local_zone()).replace("Etc/UTC", "UTC")
-    pattern = default_pattern(cluster, timezone)
-    notes = [f"for nights and weekends in {timezone}; see their week with `5spot simulate FILE`"]
-    if cluster is None:
-        return pattern, notes
-    if version is None:
-        notes.append("each join installs the newest k0s; set --k0s-version to that of the cluster")
-        return pattern, notes
-    if not _K0S_VERSION.fullmatch(version):
-        raise click.BadParameter(
-            f"{version!r}: write a version such as v1.37.2+k0s.0", param_hint="'--k0s-version'"
-        )
-    machine = with_value(pattern.machine, "spec.bootstrapSpec.spec.version", version)
-    return attrs.evolve(pattern, machine=machine), notes
-
-
-def _local_zone() -> str:
-    named = os.environ.get("TZ", "").lstrip(":") or "/etc/localtime"
-    name = os.path.realpath(named).rpartition("zoneinfo/")[2] if named.startswith("/") else named
-    return name if name in zones.names() else zones.DEFAULT
-
-
-def _like(path: str, allowed: AllowedGroups, *, for_nodes: bool) -> tuple[FleetPattern, list[str]]:
-    documents, problems = load_documents([path])
-    fleet = Fleet.from_documents(documents, problems, allowed)
-    require_sound(fleet, [path], "printed")
-    bodies = [one.body for one in documents]
-    pattern, state = without_state(pattern_in(bodies, fleet, path, for_nodes=for_nodes))
-    name, spec = pattern.machine["metadata"]["name"], pattern.machine["spec"]
-    notes = [f"like {name}"]
-    if not pattern.providers:
-        notes.append(
-            f"{path} lacks {spec['schedule']['kind']} {spec['schedule']['name']}, so the output does, too"
-        )
-    if state:
-        notes.append(f"not copied, also not to {name} itself: {', '.join(state)}")
-    if unshared := pattern.unshared:
-        notes.append(f"the machines of {path} differ in {listed(unshared, 20)}; the copies follow {name}")
-    return pattern, notes
-
-
-def _copy_notes(pattern: FleetPattern) -> list[str]:
-    return [
-        f"its spec contains {word}, and so do the copies; for a key of each host, add the column ssh_secret"
-        for word in pattern.repeated
-    ]
-
-
-def _memory_notes(pattern: FleetPattern) -> list[str]:
-    spec = pattern.machine["spec"]
-    if (spec.get("reclaim") or {}).get("ownerFirst") or reserves_memory(spec["bootstrapSpec"]):
-        return []
-    return ["pods may take all memory of a host; --reserve-memory keeps some for its owner"]
-
-
-def _require_labels(sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, str]) -> None:
-    filled = filled_columns(sheet.rows)
-    keys: dict[str, str] = {}
-    for name in labels:
-        option = "'--column'" if name in mapped else "'--label'"
-        if name not in filled:
-            message = (
-                f"{mapped.get(name, name)!r}: no such column has a value; there are {listed(filled, 20)}"
-            )
-            raise click.BadParameter(message, param_hint=option)
-        if (first := keys.setdefault(label_key(name), name)) != name:
-            message = f"{first!r} and {name!r} become one label; rename one with --column KEY=HEADING"
-            raise click.BadParameter(message, param_hint=option)
-
-
-def _column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:
-    # A misspelt column becomes a label, so the note says which it is.
-    notes = [
-        f"{'' if column in COLUMNS else 'the label '}{column} is read from the column {heading}"
-        for column, heading in sheet.sources.items()
-    ]
-    filled = filled_columns(sheet.rows)
-    if unused := filled.difference(COLUMNS, labels, sheet.sources.values()):
-        notes.append(f"ignored columns: {listed(unused, 20)}; --label COLUMN makes one a label")
-    return notes
+    if sheet is None:
+        print_machines(wish, cluster, nodes, programs)
+    else:
+        print_rows(wish, cluster, sheet, label_columns, mapped)

@@ -137,7 +137,7 @@ def test_like_leaves_out_the_kubeconfig_of_another_cluster(tmp_path):
 
 def test_notes_name_the_agent_and_cells_without_a_heading(tmp_path):
     done = init(tmp_path, "name;address;programs;;\na;3d-box;java;blender;\n")
-    assert "ignored columns: column_4;" in done.err
+    assert "Warning: the column column_4 is ignored;" in done.err
     assert "node agent" in done.err
 
 
@@ -148,8 +148,8 @@ def test_taint_is_the_only_change_of_its_option(tmp_path):
     taints = {"spec.nodeTaints": [LENT], "spec.bootstrapSpec.spec.args": [f"--taints={TAINT}"]}
     expected = [schedule, *(builders.changed(machine, taints) for machine in machines)]
     assert list(yaml.safe_load_all(tainted.out)) == expected
-    assert ("with --taint" in plain.err, "CoreDNS" in plain.err) == (True, False)
-    assert ("with --taint" in tainted.err, "CoreDNS" in tainted.err) == (False, True)
+    assert ("add --taint" in plain.err, "CoreDNS" in plain.err) == (True, False)
+    assert ("add --taint" in tainted.err, "CoreDNS" in tainted.err) == (False, True)
 
 
 def tainted_like(folder, kind, spec, taints=(GPU,)):

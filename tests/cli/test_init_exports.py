@@ -108,7 +108,7 @@ def test_like_names_a_floor_in_the_kubelets_arguments(tmp_path):
     pattern = written(tmp_path, builders.changed(builders.scheduled_machine(), fields))
     done = init(tmp_path, PLAIN, "--like", pattern)
     assert labels(done) == [None, None]
-    assert "its spec contains floor=1" in done.err
+    assert "pattern's spec contains floor=1" in done.err
 
 
 def test_list_of_programs_is_split_refused_or_named(tmp_path):

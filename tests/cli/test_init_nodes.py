@@ -43,7 +43,7 @@ def test_each_lendable_node_gets_a_machine(floors: Floors) -> None:
     for body in (schedule, *machines):
         floors.add(body["metadata"]["namespace"], body)
     assert ended.err.endswith(f"\nkubectl label node {LONG} desk-7 --overwrite {CONSENT}=default\n")
-    assert [line.split()[3] for line in lines(ended.err, "left out")] == ["joined", "master"]
+    assert [line.split()[4] for line in lines(ended.err, "left out")] == ["joined", "master"]
     assert CLOSED_TAINT in one_line(ended.err, "--register-with-taints")
     assert not [word for word in ("k0s", "SSH", "--reserve") if word in ended.err]
 
@@ -136,7 +136,7 @@ def test_owner_options_add_to_the_pattern(floors: Floors) -> None:
     assert machine["spec"]["reclaim"] == {"awayFor": "90m"}
     assert "reclaimed by hand" in one_line(ended.err, "5spot reclaim release")
     assert "even at the desk" in one_line(ended.err, "--on-unlock")
-    assert one_line(ended.err, "drains it").startswith("at first")
+    assert one_line(ended.err, "drains it as soon as the Node consents")
     floors.add("default", {**machine, "metadata": {"name": "accepted"}})
     machine["spec"]["reclaim"]["rejoin"] = "NextWindow"
     like = written(floors.kubeconfig.parent, schedule, machine)
@@ -166,12 +166,12 @@ def test_windows_and_wsl_nodes_get_a_warning(floors: Floors) -> None:
     }.items():
         add_node(floors, name)
         floors.server.world.store.get("nodes", ("", name))["status"] = {"nodeInfo": info}
-    ended = floors.run(DESKS)
-    assert [line.rpartition(": ")[2] for line in lines(ended.err, "warning")] == [
+    ended = floors.run(DESKS, "--on-unlock")
+    assert [line.rpartition(": ")[2] for line in lines(ended.err, "Warning: ")] == [
         "labelled, reported",
         "inside",
     ]
-    assert "warning" not in floors.run("init --nodes plain").err
+    assert "Warning" not in floors.run("init --nodes plain --on-unlock").err
 
 
 @on_floors
@@ -190,11 +190,14 @@ def test_first_drain_names_the_pods_that_it_evicts(floors: Floors) -> None:
         spec = {"nodeName": node, "containers": [{"name": "c", "image": "i"}]}
         floors.server.create("v1", "pods", {"metadata": metadata, "spec": spec}, "default")
     said = floors.run(DESKS).err
-    assert "  desk-7 now has default/bare, default/shop; no controller replaces default/bare\n" in said
-    assert "  desk-8 now has none\n" in said
-    assert "begins with the apply: desk-7\n" in said
+    assert said.startswith(
+        "Warning: 5-Spot will evict these pods from desk-7: default/bare, default/shop; "
+        "no controller replaces default/bare\n"
+    )
+    assert "\ndesk-8 has no pod to evict now\n" in said
+    assert "may drain them at once: desk-7\n" in said
     floors.server.authorizer = lambda _, asked: asked.resource != "pods"
-    assert "desk-8: its pods could not be read" in floors.run(DESKS).err
+    assert "desk-8, which could not be read" in floors.run(DESKS).err
 
 
 @on_floors
@@ -222,7 +225,7 @@ def test_options_of_the_other_source_are_refused(tmp_path: Path, subtests: pytes
         "--nodes=": "'--nodes'",
         "--nodes a=(": "'--nodes'",
         "--nodes desk-7 desk-8 desk-9": "put commas between the names: --nodes desk-7,desk-8",
-        "SHEET --cluster c --overwrite": "--overwrite does not work with SHEET",
+        "SHEET --cluster c --schedule A_b": "'--schedule'",
         "--nodes a,,b": "'--nodes'",
         "--nodes a --rejoin tomorrow": "'--rejoin': 'tomorrow': write next-window",
         "--nodes a --rejoin 25h": "at most 24h",
@@ -246,7 +249,6 @@ def test_options_of_the_other_source_are_refused(tmp_path: Path, subtests: pytes
         "--nodes a=b --reserve-memory 1Gi": "--reserve-memory does not work with --nodes",
         "--nodes a=b --reserve-disk 1Gi": "--reserve-disk does not work with --nodes",
         "SHEET --cluster c --program steam": "--program does not work with SHEET",
-        "SHEET --cluster c --context c": "--context does not work with SHEET",
         "SHEET --cluster c --column place=room": "'--column': 'room': no such column has a value",
         "SHEET --cluster c --label room": "'--label': 'room': no such column has a value",
     }.items():

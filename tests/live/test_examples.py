@@ -22,7 +22,7 @@ def of_k0smotron() -> Iterator[dict[str, Any]]:
     """Return all objects of k0smotron's kinds, also those that machines embed."""
     examples = [found for path in EXAMPLES.glob("*.yaml") for found in yaml.safe_load_all(path.read_text())]
     sheet = "name,address,ssh_user\na,10.0.0.1\nb,b.example.com,ops\n"
-    examples += yaml.safe_load_all(process("init", "-", "--cluster", "night", stdin=sheet).out)
+    examples += yaml.safe_load_all(process("init", "-", "--cluster", "night", "--overwrite", stdin=sheet).out)
     assert examples[-1]["metadata"]["name"] == "b"
     for document in (
         *examples,

@@ -95,7 +95,9 @@ MAIN_COMMANDS = (
 
 
 @pytest.mark.ci(0)
-def test_lowest_versions_run_the_main_commands(lowest_wheel: Path) -> None:
+def test_lowest_versions_run_the_main_commands(lowest_wheel: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("KUBECONFIG", "/nonexistent")  # `init` would read the cluster of this computer's user
+
     def run(words: list[str]) -> Printed:
         command = [lowest_wheel / words[0], *words[1:]]
         done = subprocess.run(command, cwd=INPUTS, capture_output=True, text=True, check=False)

@@ -1,4 +1,4 @@
-"""Reads the objects of a cluster that the manifests of `5spot init --nodes` could affect."""
+"""Reads the objects of a cluster that the manifests of `5spot init` could affect."""
 
 import asyncio
 import contextlib
@@ -26,6 +26,26 @@ async def read_existing(gateway: Gateway, namespace: str, providers: Sequence[Ma
         Forbidden: the user may not list the machines of the namespace, or one of these kinds.
         FivespotError: another request failed, or a kind is defined but not served.
     """
+    here = await read_namespace(gateway, namespace, providers)
+    return Existing(here=here, elsewhere=await read_all_machines(gateway, f"metadata.namespace!={namespace}"))
+
+
+async def require_answer(gateway: Gateway) -> None:
+    """Send one small request. Raise FivespotError if the server is down, or does not know the user."""
+    with contextlib.suppress(NotFound, Forbidden):
+        await gateway.get(CRDS, None, MACHINES.label)
+
+
+async def read_all_machines(gateway: Gateway, fields: str | None = None) -> list[Object] | None:
+    """Return the machines of all namespaces; None if the user may not list them."""
+    try:
+        return await _stored(gateway, MACHINES, None, fields)
+    except Forbidden:
+        return None
+
+
+async def read_namespace(gateway: Gateway, namespace: str, providers: Sequence[Manifest]) -> list[Object]:
+    """Return `Existing.here`, with the errors of `read_existing`."""
     here = await _stored(gateway, MACHINES, namespace)
     kinds = {each["kind"]: kind_of(each["apiVersion"], each["kind"]) for each in providers}
     for name, ours in kinds.items():
@@ -35,11 +55,7 @@ async def read_existing(gateway: Gateway, namespace: str, providers: Sequence[Ma
     if COMPOSITE.name not in kinds:
         with contextlib.suppress(Forbidden):  # No composite is printed, so none is replaced.
             here += await _stored(gateway, resource_of(COMPOSITE), namespace)
-    try:
-        elsewhere = await _stored(gateway, MACHINES, None, f"metadata.namespace!={namespace}")
-    except Forbidden:
-        return Existing(here=here, elsewhere=None)
-    return Existing(here=here, elsewhere=elsewhere)
+    return here
 
 
 async def _stored(

@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
 from fivespot.core.errors import FivespotError, InvalidSpec
-from fivespot.core.text import listed
+from fivespot.core.text import listed, warning
 from fivespot.core.tools.labels import parse_selector
 
 _WORD: Final = re.compile(r"(?:node/)?([A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])?)")
@@ -44,7 +44,9 @@ def chosen(texts: Sequence[str], labels: Mapping[str, Mapping[str, str]]) -> tup
     *earlier, last = selectors
     if not (matching := _matching(last, labels)):
         raise FivespotError(f"no Node has the labels {last}; see `kubectl get nodes --show-labels`")
-    notes = [f"ignored: --nodes {text}; only the last selector counts" for text in earlier if text != last]
+    notes = [
+        warning(f"ignored: --nodes {text}; only the last selector counts") for text in earlier if text != last
+    ]
     notes += [
         f"{name} is read as a label, because a Node has it; for the Node of that name, write node/{name}"
         for name in names_in(last)

@@ -7,7 +7,9 @@ from typing import Any, Final
 
 import attrs
 
+from fivespot.core.agent.config.patterns import ARGV_PREFIX
 from fivespot.core.api.common import OBJECT_NAME
+from fivespot.core.errors import shown
 from fivespot.core.tools.inventory.spelling import as_name
 from fivespot.core.tools.linting.addresses import REMEDY, unusable_kind
 
@@ -21,6 +23,13 @@ EXPORTED: Final = {
     ),
 }
 """The headings of NetBox, Active Directory and Snipe-IT for the required columns, best first."""
+SPELLINGS: Final = {
+    "programs": ("program", "program(s)", "killifcommands", "kill_if_commands"),
+    "port": ("ssh_port", "sshport"),
+    "ssh_user": ("sshuser", "ssh_username"),
+    "ssh_secret": ("sshsecret",),
+}
+"""Other headings of optional columns. `Software` or `User` may mean something else in an export."""
 _NO_ADDRESS: Final = ("dhcp", "dynamic", "static", "auto", "pending", "offline")
 _HOST_NAME: Final = re.compile(
     r"(?=.{1,253}$)([a-z0-9_][a-z0-9_-]{0,62}\.)*[a-z][a-z0-9_-]{0,62}|(?=.*[a-z])[0-9][a-z0-9_-]{1,62}"
@@ -28,6 +37,9 @@ _HOST_NAME: Final = re.compile(
 _LAST_PORT: Final = 65_535
 # The comma of `--gpus=0,1` belongs to its entry.
 _BETWEEN_PROGRAMS: Final = r"[;\n\t\u3001\uff0c\uff1b]|,(?![0-9]+(?:[,;\s]|$))"
+_BRACKETS: Final = ("[]", "{}", "()")
+_IN_BRACKETS: Final = re.compile(r"""\[([^][]*)\]|\{([^{}]*)\}|@?\((?=.*[,;'"\n])([^()]*)\)""")
+"""A list of YAML, JSON, Python or PowerShell. `(sd-pam)` is the name of a process."""
 
 
 def _name(text: str) -> str:
@@ -73,12 +85,30 @@ def _secret(text: str) -> str:
 
 
 def _entries(text: str, separator: str = "[,;\n]") -> list[str]:
-    return list(dict.fromkeys(filter(None, map(str.strip, re.split(separator, text)))))
+    """Return the entries of a list, without brackets around the list and quotes around an entry."""
+    if found := _IN_BRACKETS.fullmatch(text):
+        text = "".join(found.groups(""))
+    # An entry with a backslash keeps its quotes, and is refused: each language has other escapes.
+    entry = rf"""(?s) *+(?:"([^"\\]*)" *|'([^'\\]*)' *|(.*?))(?:{separator}|\Z)"""
+    return list(dict.fromkeys(filter(None, ("".join(it).strip() for it in re.findall(entry, text)))))
 
 
 def program_entries(text: str) -> list[str]:
-    """Return the entries of a cell such as `java; blender`. `lint` finds other separators in them."""
-    return _entries(text, _BETWEEN_PROGRAMS)
+    """Return the entries of a cell such as `java; blender`. `lint` finds other separators in them.
+
+    Raises:
+        ValueError: an entry has half a pair of brackets, and so would match no program.
+    """
+    entries = _entries(text, _BETWEEN_PROGRAMS)
+    for entry in entries:
+        # Any text is valid after `argv:`.
+        is_free = ARGV_PREFIX in entry and entry[0].isalpha()
+        if not is_free and any(entry.count(left) != entry.count(right) for left, right in _BRACKETS):
+            raise ValueError(
+                f"the entry {shown(entry)} has half a pair of brackets; "
+                "write only the programs, such as java; blender"
+            )
+    return entries
 
 
 def label_pairs(text: str) -> dict[str, str]:

@@ -1,13 +1,15 @@
-"""Which manifests of `5spot init --nodes` can be applied without a change to anything that the cluster has.
+"""Which manifests of `5spot init` can be applied without a change to anything that the cluster has.
 
 An object that the cluster has exactly so is printed again: `kubectl apply` fails on an empty input.
-New machines follow the cluster's schedule if it has another one of that name. A Node is left out if it has
+New machines follow the cluster's schedule if it has another one of that name. A host is left out if it has
 a machine already. A machine of another namespace does not count if the Node consents to this one. If the
 user may not list other namespaces, a Node that consents to another one is left out.
 """
 
+import json
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import zip_longest
 from typing import Any, Final, TypeAlias
 
 import attrs
@@ -16,19 +18,26 @@ from fivespot.core.api.codec import decode, encode
 from fivespot.core.api.kinds import COMPOSITE, kind_of
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.bodies import name_of, value_at
+from fivespot.core.decision.cluster_api.manifest import host_in
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.names import CLAIMED_BY, CONSENT, MACHINE_KIND
 from fivespot.core.provider.composite import read_composite
-from fivespot.core.text import listed
+from fivespot.core.text import listed, one_line, warning
+from fivespot.core.tools.inventory.columns import HOST
 from fivespot.core.tools.views.apply_patch import last_applied
 
 Manifest: TypeAlias = Mapping[str, Any]
 _Key: TypeAlias = tuple[str, str]
 """Kind and name."""
 _NAMED: Final = 20
-_OVERWRITE: Final = (
-    "--overwrite leaves nothing out: use it to replace these objects, or for a tool that prunes"
+UNCHECKED: Final = (
+    "nothing was printed, because it might replace a schedule or a machine; "
+    "--overwrite prints it without this check, and `kubectl create` replaces nothing"
+)
+INCOMPLETE: Final = warning(
+    "the output lacks objects, and Flux, Argo CD or `kubectl apply --prune` delete what a file lacks; "
+    "--overwrite prints all objects, which then replace those of the cluster"
 )
 
 
@@ -60,55 +69,92 @@ class Addition:
 
 
 def addition(wanted: Addition, nodes: Sequence[NodeView], existing: Existing) -> Addition:
-    """Return the wanted manifests without those that harm an object. `nodes` has each machine's Node.
+    """Return the wanted manifests without those that harm an object.
+
+    `nodes` has each machine's Node, or is empty if the machines have addresses.
 
     Raises:
-        FivespotError: no manifest is left, or a new provider would give other machines a schedule.
+        FivespotError: a new provider would give other machines a schedule.
     """
     stored = {_key(each): each for each in existing.here}
-    by_node = defaultdict(list)
-    for each in (*existing.here, *(existing.elsewhere or ())):
-        by_node[value_at(each, "spec", "node", "name")].append(each)
-    machines, notes = [], []
-    for machine, node in zip(wanted.machines, nodes, strict=True):
-        if (same := stored.get(_key(machine))) is not None:
-            why = _differs(machine, same)
-        else:
-            why = _lent_by(machine, node, by_node[node.name], all_known=existing.elsewhere is not None)
-        if why:
-            notes.append(f"left out: {why}")
-        else:
-            machines.append(machine)
-    if len(notes) > _NAMED:
-        notes[_NAMED:] = [f"left out: {len(notes) - _NAMED} more"]
+    machines, left_out = _machines(wanted, nodes, existing, stored)
     providers, kept = _providers(wanted, stored)
+    notes = [warning(f"left out: {why}") for why in [*kept.values(), *[*left_out.values()][:_NAMED]]]
+    if more := [*left_out][_NAMED:]:
+        notes.append(warning(f"left out for such reasons, too: {', '.join(more)}"))
     if machines:
-        notes += [f"left out, and followed as it is: {why}" for why in kept]
+        notes += [_followed(stored[key]) for key in kept]
     else:
         providers = [each for each in providers if _key(each) in stored]
-    if not machines and not providers:
-        raise FivespotError("\n".join(["nothing to add, so nothing was printed", *notes, _OVERWRITE]))
+    if unused := {*map(_key, wanted.providers)}.difference(map(_key, providers), kept):
+        names = ", ".join(map(" ".join, sorted(unused)))
+        notes.append(warning(f"not printed, because no printed object names them: {names}"))
     _require_not_awaited(providers, machines, stored)
     unchanged = {each["metadata"]["name"] for each in machines if _key(each) in stored}
-    notes += [_OVERWRITE] if notes else []
+    notes += [INCOMPLETE] if notes else []
     if unchanged:
         notes.append(f"the cluster has these machines exactly so already: {listed(unchanged, _NAMED)}")
-    if existing.elsewhere is None and any(CONSENT not in node.labels for node in nodes):
+    if existing.elsewhere is None and (not nodes or any(CONSENT not in node.labels for node in nodes)):
         notes.append(
-            "unknown: whether a machine of another namespace names these Nodes; you may not list them"
+            warning(
+                "it is unknown whether another namespace lends these hosts: you may not list its machines"
+            )
         )
     return Addition(providers=providers, machines=machines, follows_stored=bool(kept), notes=notes)
 
 
-def _providers(wanted: Addition, stored: Mapping[_Key, Manifest]) -> tuple[list[Manifest], list[str]]:
+def require_manifests(found: Addition) -> None:
+    """Raise FivespotError, with the reasons, if all manifests are left out."""
+    if not found.machines and not found.providers:
+        raise FivespotError("\n".join(["nothing to add, so nothing was printed", *found.notes]))
+
+
+def _machines(
+    wanted: Addition, nodes: Sequence[NodeView], existing: Existing, stored: Mapping[_Key, Manifest]
+) -> tuple[list[Manifest], dict[str, str]]:
+    """Return the machines to print, and by name why others are not."""
+    by_host = defaultdict(list)
+    for each in (*existing.here, *(existing.elsewhere or ())):
+        by_host[_host(each)].append(each)
+    machines, left_out = [], {}
+    for machine, node in zip_longest(wanted.machines, nodes):
+        name, naming, why = machine["metadata"]["name"], by_host[_host(machine)], ""
+        if (same := stored.get(_key(machine))) is not None:
+            why = _differs(machine, same)
+        elif node is not None:
+            why = _lent_by(machine, node, naming, all_known=existing.elsewhere is not None)
+        elif naming:
+            why = f"the host of {name} has {_label(naming[0])} already; to change it: {_edit(naming[0])}"
+        if why:
+            left_out[name] = why
+        else:
+            machines.append(machine)
+    return machines, left_out
+
+
+def _followed(provider: Manifest) -> str:
+    spec = one_line(json.dumps(provider.get("spec") or {}, ensure_ascii=False).replace('"', ""), 300)
+    return warning(
+        f"the printed machines follow the cluster's {_label(provider)} instead: {spec}; "
+        "for other hours, give your schedule another name, with --schedule NAME or in the file of --like"
+    )
+
+
+def _host(machine: Manifest) -> str:
+    """Return the name of a machine's Node, or else its address and port."""
+    fields = value_at(machine, *HOST.split("."))
+    return host_in(fields) if isinstance(fields, Mapping) else value_at(machine, "spec", "node", "name") or ""
+
+
+def _providers(wanted: Addition, stored: Mapping[_Key, Manifest]) -> tuple[list[Manifest], dict[_Key, str]]:
     """Return the providers to print, and why others are not. A composite that stays needs no new members."""
     unvisited = {_key(each): each for each in wanted.providers}
-    due, printed, kept = list(_references(wanted.machines[0])), set(), []
+    due, printed, kept = list(_references(wanted.machines[0])), set(), {}
     while due:
         if (provider := unvisited.pop(key := due.pop(), None)) is None:
             continue
         if key in stored and (why := _differs(provider, stored[key])):
-            kept.append(why)
+            kept[key] = why
         else:
             printed.add(key)
             due += _references(provider)
@@ -144,7 +190,7 @@ def _differs(manifest: Manifest, stored: Manifest) -> str:
             fields.append(f"metadata.{field}")
     if not fields:
         return ""
-    if stored["kind"] == MACHINE_KIND and "spec.node" in fields:
+    if stored["kind"] == MACHINE_KIND and "spec.node" in fields and "node" in new:
         return (
             f"{_label(stored)} exists for another host, so Node {new['node']['name']} gets no machine; "
             "choose another namespace with -n, or write a machine with another name"

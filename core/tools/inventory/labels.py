@@ -8,7 +8,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.bodies import value_at
-from fivespot.core.text import listed
+from fivespot.core.text import listed, warning
 from fivespot.core.tools.inventory.columns import COLUMNS, label_pairs
 from fivespot.core.tools.inventory.pattern import FleetPattern, without
 from fivespot.core.tools.inventory.sheet import SheetRow, column_name, filled_columns
@@ -80,7 +80,9 @@ def without_own_labels(
     notes = [f"not copied: {listed(dropped, 20)}{remedy}"] if dropped else []
     spec = str(machine["spec"])
     if left := [pair for pair in own if re.search(rf"\b{re.escape(pair)}(?![\w.-])", spec)]:
-        notes.append(f"its spec contains {listed(left)}, and so do the copies; remove that from the pattern")
+        notes.append(
+            warning(f"the pattern's spec contains {listed(left)}, and so do the copies; remove it there")
+        )
     if kept := [f"{key}={value}" for key, value in machine["metadata"].get("labels", {}).items()]:
         notes.append(f"every machine gets the pattern's labels {listed(kept, 20)}")
     return attrs.evolve(pattern, machine=machine), notes

@@ -1,7 +1,7 @@
 """What `5spot init --nodes` says about the Nodes: their systems, the first drain, and the consent."""
 
 from collections.abc import Iterable, Mapping, Sequence
-from typing import Any
+from typing import Any, Final
 
 import attrs
 
@@ -12,8 +12,10 @@ from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.names import CLOSED_TAINT, CONSENT
-from fivespot.core.text import counted, listed
+from fivespot.core.text import counted, listed, warning
 from fivespot.core.tools.inventory.nodes import machine_name
+
+_PODS: Final = 10
 
 
 def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
@@ -30,7 +32,7 @@ def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
         elif "microsoft" in kernel or "wsl" in kernel:  # such as 5.4.72-microsoft-standard-WSL2
             wsl.append(name)
     return [
-        f"warning: {why}, so no program or unlock of the owner gives these Nodes back: {listed(names, 20)}"
+        warning(f"{why}, so no program or unlock of the owner gives these Nodes back: {listed(names, 20)}")
         for names, why in (
             (windows, "the node agent does not run on Windows"),
             (wsl, "in WSL, the node agent cannot see the programs of Windows"),
@@ -39,47 +41,50 @@ def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
     ]
 
 
-def drain_notes(working: Sequence[NodeView], pods: Mapping[str, Sequence[PodView] | None]) -> list[str]:
-    """Return what a drain evicts from the Nodes that are open. `pods` has those of some; None if unknown."""
-    notes = []
-    for node, found in pods.items():
-        if found is None:
-            command = f"kubectl get pods -A --field-selector spec.nodeName={node}"
-            notes.append(f"  {node}: its pods could not be read; see `{command}`")
-            continue
-        evicted = {it.key: it for it in found if has_to_go(it) and not it.skips_drain}
-        bare = [name for name, pod in evicted.items() if not pod.owner]
-        lost = f"; no controller replaces {listed(bare)}" if bare else ""
-        notes.append(f"  {node} now has {listed(evicted, 5) or 'none'}{lost}")
-    if more := len(working) - len(pods):
-        notes.append(f"  and so on for {counted(more, 'more Node')}")
-    return notes
-
-
-def consent_notes(
-    nodes: Sequence[NodeView], namespace: str, of_drain: Sequence[str], *, at_once: bool
+def drain_notes(
+    working: Sequence[NodeView], pods: Mapping[str, Sequence[PodView] | None], *, at_once: bool
 ) -> list[str]:
-    """Return what the Nodes need. The last line is the command for the consent, unless all have given it.
+    """Return what a drain evicts from the Nodes that are open. `pods` has those of some; None if unknown.
 
     `at_once`: an open Node is drained also within its hours, because no agent has reported yet.
     """
+    notes, command = [], "kubectl get pods -A --field-selector spec.nodeName="
+    for node, found in pods.items():
+        see = f"; see `{command}{node}`"
+        if found is None:
+            notes.append(warning(f"5-Spot will evict the pods of {node}, which could not be read{see}"))
+        elif evicted := {it.key: it for it in found if has_to_go(it) and not it.skips_drain}:
+            bare = [name for name, pod in evicted.items() if not pod.owner]
+            lost = f"; no controller replaces {listed(bare, _PODS)}" if bare else ""
+            named = listed(evicted, _PODS) + lost + see * (len(evicted) > _PODS)
+            notes.append(warning(f"5-Spot will evict these pods from {node}: {named}"))
+        else:
+            notes.append(f"{node} has no pod to evict now")
+    if more := len(working) - len(pods):
+        notes.append(
+            warning(f"5-Spot will evict any pods of {counted(more, 'more Node')}; see `{command}NAME`")
+        )
+    when = "as soon as the Node consents, and later outside its hours" if at_once else "outside its hours"
+    return [f"5-Spot closes a Node and drains it {when}; static pods and those of DaemonSets stay", *notes]
+
+
+def consent_notes(nodes: Sequence[NodeView], namespace: str) -> list[str]:
+    """Return what the Nodes need. The last line is the command for the consent, unless all have given it."""
     flag = f"--register-with-taints={CLOSED_TAINT}:NoSchedule"
     notes = [f"start each kubelet with {flag}, or a Node that registers anew is open"]
     for node in nodes:
         consenting = attrs.evolve(node, labels={**node.labels, CONSENT: namespace})
         if refused := refusal(Metadata(name=machine_name(node.name), namespace=namespace), consenting):
-            notes.append(refused.message)
-    when = "at first, and then outside its hours" if at_once else "outside its hours"
-    notes.append(
-        f"{when}, 5-Spot closes a Node and drains it: it evicts the pods, but not static ones or "
-        "those of DaemonSets"
-    )
-    notes += of_drain
+            notes.append(warning(refused.message))
     consents = {node.name: node.labels.get(CONSENT) for node in nodes}
     if given := [name for name, consent in consents.items() if consent == namespace]:
-        notes.append(f"these Nodes have consented, so that begins with the apply: {listed(given, 20)}")
+        notes.append(
+            warning(f"these Nodes have consented, so the apply may drain them at once: {listed(given, 20)}")
+        )
     if taken := [f"{name} ({other})" for name, other in consents.items() if other and other != namespace]:
-        notes.append(f"the next command takes these Nodes from another namespace: {listed(taken, 20)}")
+        notes.append(
+            warning(f"the consent below takes these Nodes from another namespace: {listed(taken, 20)}")
+        )
     if missing := [name for name, consent in consents.items() if consent != namespace]:
         notes.append("5-Spot touches a Node only after this consent:")
         notes.append(messages.consent_command(missing, namespace))

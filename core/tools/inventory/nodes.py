@@ -8,6 +8,7 @@ from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node.consent import why_never_lent
 from fivespot.core.errors import FivespotError
+from fivespot.core.text import warning
 from fivespot.core.tools.fleet import Document, Fleet, Origin
 from fivespot.core.tools.inventory.existing import Addition
 from fivespot.core.tools.inventory.pattern import FleetPattern, with_value
@@ -35,7 +36,9 @@ def lendable(nodes: Sequence[NodeView]) -> tuple[list[NodeView], list[str]]:
     refused = [why for node in ordered if (why := why_never_lent(node))]
     if len(refused) == len(nodes):
         raise FivespotError(f"no Node of --nodes can be lent: {refused[0]}")
-    return [node for node in ordered if not why_never_lent(node)], [f"left out: {why}" for why in refused]
+    return [node for node in ordered if not why_never_lent(node)], [
+        warning(f"left out: {why}") for why in refused
+    ]
 
 
 def node_manifests(nodes: Sequence[NodeView], pattern: FleetPattern, namespace: str) -> Addition:

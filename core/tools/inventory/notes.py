@@ -2,38 +2,73 @@
 
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
-from typing import Final
+from typing import Any, Final
 
 from fivespot.core.agent.config.mistakes import may_be_list
+from fivespot.core.bodies import value_at
 from fivespot.core.errors import shown
-from fivespot.core.text import counted
-from fivespot.core.tools.inventory.columns import program_entries
+from fivespot.core.text import counted, warning
+from fivespot.core.tools.inventory.columns import COLUMNS, REQUIRED, program_entries
 from fivespot.core.tools.inventory.labels import is_label, label_cells
-from fivespot.core.tools.inventory.sheet import Sheet, SheetRow
+from fivespot.core.tools.inventory.reclaim import agent_note
+from fivespot.core.tools.inventory.sheet import LeftOut, Sheet, SheetRow
 from fivespot.core.tools.inventory.spelling import as_label, as_name, is_placeholder, label_key
 
 _EXAMPLES: Final = 10
 _DOUBTFUL_HOST: Final = re.compile("[a-z]+|[0-9a-f]{12}|[0-9a-f]{6}-[0-9a-f]{6}", re.IGNORECASE)
 """A word, since no list of placeholders is complete; or what may be a MAC address."""
+_ANSWERS: Final = ("yes", "no", "true", "false", "all", "any", "same", "ditto", "default", "etc", "etc.")
 _USUAL_USER: Final = re.compile(r"[a-z_][a-z0-9_.@-]*(?<!\.)")
 
 
 def line_notes(sheet: Sheet) -> list[str]:
     """Return a note for each reason why lines are no machines. It names all of these lines."""
-    return [
-        f"no machine from line{'s' * (len(lines) > 1)} {_ranges(lines)}: {reason.value}"
-        for reason, lines in sheet.left_out.items()
-    ]
+    notes = {why: f"no machine from {_lines(lines)}: {why.value}" for why, lines in sheet.left_out.items()}
+    return [note if why is LeftOut.HEADER else warning(note) for why, note in notes.items()]
 
 
-def _ranges(numbers: Sequence[int]) -> str:
-    """Return `2, 5-7` for 2, 5, 6 and 7."""
+def unprotected_notes(rows: Sequence[SheetRow], pattern: Mapping[str, Any]) -> list[str]:
+    """Return a warning for the valid rows whose machines watch for nothing that the owner does."""
+    lines = [row.line for row in rows if not program_entries(row.cells.get("programs", ""))]
+    if not lines or agent_note(pattern):
+        return []
+    which = "no machine has a program" if len(lines) == len(rows) else f"no program in {_lines(lines)}"
+    remedy = "fill in the column programs, or add --on-unlock"
+    return [warning(f"{which}, so these hosts stay lent while their owners work; {remedy}")]
+
+
+def replacement_notes(
+    rows: Sequence[SheetRow], pattern: Mapping[str, Any], options: Mapping[str, str]
+) -> list[str]:
+    """Return a warning for each column whose valid cells replace a value that the user has asked for.
+
+    `options` has the option from which the pattern has the value of a column.
+    """
+    notes = []
+    for name, option in options.items():
+        column = COLUMNS[name]
+        if name in (*REQUIRED, "labels") or (given := value_at(pattern, *column.field.split("."))) is None:
+            continue
+        values = {row.line: column.read(row.cells[name]) for row in rows if name in row.cells}
+        if isinstance(given, list):
+            lines = [line for line, value in values.items() if value and not set(given) <= set(value)]
+            given = "; ".join(given)
+        else:
+            lines = [line for line, value in values.items() if value != given]
+        if lines:
+            notes.append(warning(f"the column {name} replaces {shown(given)} of {option} in {_lines(lines)}"))
+    return notes
+
+
+def _lines(numbers: Sequence[int]) -> str:
+    """Return `lines 2, 5-7` for 2, 5, 6 and 7."""
     known = set(numbers)
     firsts = (number for number in numbers if number - 1 not in known)
     lasts = (number for number in numbers if number + 1 not in known)
-    return ", ".join(f"{a}-{b}" if a < b else str(a) for a, b in zip(firsts, lasts, strict=True))
+    ranges = ", ".join(f"{a}-{b}" if a < b else str(a) for a, b in zip(firsts, lasts, strict=True))
+    return f"line{'s' * (len(numbers) > 1)} {ranges}"
 
 
 def cell_notes(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> list[str]:
@@ -74,7 +109,7 @@ def _labels(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[
             if not is_label(text):
                 yield f"placeholders that set no label {key}", case
             elif last[key] != text:
-                yield f"the column labels replaces {key}", case
+                yield warning(f"the column labels replaces {key}"), case
             elif is_placeholder(text):
                 yield f"label {key} looks like a placeholder", case
             else:
@@ -91,13 +126,19 @@ def _doubtful(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterato
                 topic = f"label {key} keeps its decimal places, so -l with a whole number misses it"
                 yield topic, f"{shown(text)} in line {row.line}"
         if not _USUAL_USER.fullmatch(cell := row.cells.get("ssh_user", "root")):
-            yield "user names that are unusual on Linux; check them", f"{shown(cell)} in line {row.line}"
+            yield (
+                warning("user names that are unusual on Linux; check them"),
+                f"{shown(cell)} in line {row.line}",
+            )
         cell = row.cells["address"]
         if _DOUBTFUL_HOST.fullmatch(cell) and cell.lower() != row.cells["name"].lower():
-            yield "addresses read as host names; check them", f"{shown(cell)} in line {row.line}"
+            yield warning("addresses read as host names; check them"), f"{shown(cell)} in line {row.line}"
 
 
 def _programs(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
     for row in rows:
-        for entry in filter(may_be_list, program_entries(row.cells.get("programs", ""))):
-            yield "each read as one program; if it is a list, put commas in it", shown(entry)
+        for entry in program_entries(row.cells.get("programs", "")):
+            if is_placeholder(entry) or entry.lower() in _ANSWERS:
+                yield warning("read as names of programs; check them"), f"{shown(entry)} in line {row.line}"
+            elif may_be_list(entry):
+                yield warning("each read as one program; if it is a list, put commas in it"), shown(entry)

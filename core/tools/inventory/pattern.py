@@ -23,7 +23,10 @@ _STATE: Final = {"spec.killSwitch": False, "spec.enabled": True, f"{HOST}.provid
 
 @attrs.frozen
 class FleetPattern:
-    """The manifest of one machine, those of the providers that it depends on, and the others of its file."""
+    """The manifest of one machine, those of the providers that it depends on, and the others of its file.
+
+    The first provider is the one that the machine names.
+    """
 
     machine: Mapping[str, Any]
     providers: tuple[Mapping[str, Any], ...]
@@ -107,6 +110,25 @@ def default_pattern(cluster: str | None, timezone: str) -> FleetPattern:
     )
 
 
+def with_schedule_name(pattern: FleetPattern, name: str) -> FleetPattern:
+    """Return the pattern with another name for the schedule that its machine follows.
+
+    Raises:
+        FivespotError: a member of that schedule has this kind and name.
+    """
+    kind = pattern.machine["spec"]["schedule"]["kind"]
+    if any((it["kind"], it["metadata"]["name"]) == (kind, name) for it in pattern.providers[1:]):
+        raise FivespotError(f"--schedule: the file of --like has another {kind} {name}; choose a new name")
+    return attrs.evolve(
+        pattern,
+        machine=with_value(pattern.machine, "spec.schedule.name", name),
+        providers=(
+            *(with_value(it, "metadata.name", name) for it in pattern.providers[:1]),
+            *pattern.providers[1:],
+        ),
+    )
+
+
 def beside_other_zone(
     pattern: FleetPattern, stored: Iterable[Mapping[str, Any]]
 ) -> tuple[FleetPattern, list[str]]:
@@ -123,9 +145,8 @@ def beside_other_zone(
         if zones.canonical(other) == zones.canonical(zone):
             break
         name = f"{_SCHEDULE}-{as_name(zone.replace('+', '-plus-'))}"
-        machine = with_value(pattern.machine, "spec.schedule.name", name)
         note = f"the schedule is called {name}, because the cluster's {_SCHEDULE} has the time zone {other}"
-        return FleetPattern(machine, (with_value(schedule, "metadata.name", name),)), [note]
+        return with_schedule_name(pattern, name), [note]
     return pattern, []
 
 

@@ -15,7 +15,7 @@ from fivespot.core.encodings import office_text
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import listed, one_line
 from fivespot.core.tools.fleet import located
-from fivespot.core.tools.inventory.columns import COLUMNS, EXPORTED, REQUIRED
+from fivespot.core.tools.inventory.columns import COLUMNS, EXPORTED, REQUIRED, SPELLINGS
 
 MAX_BYTES: Final = 8 * 2**20
 MAX_ROWS: Final = 10_000
@@ -115,11 +115,12 @@ def read_sheet(data: bytes, file: str, mapped: Mapping[str, str], used: Collecti
     if len(records) > MAX_ROWS:
         raise BadSheet(located(file, 0, f"it has more than {MAX_ROWS:,} rows; split it"))
     header = _headings(first)
-    sources = _sources(header, mapped)
+    free = set(header).difference(used, mapped.values())
+    spelt = {name: it for name in SPELLINGS if name not in header for it in SPELLINGS[name] if it in free}
+    sources = spelt | _sources(header, mapped)
     if twice := [name for name in (sources.get(one, one) for one in used) if header.count(name) > 1]:
         raise BadSheet(located(file, first.line, f"two columns are called {twice[0]}; rename one"))
-    places = {name or f"column_{index + 1}": index for index, name in enumerate(header)}
-    places |= {column: header.index(heading) for column, heading in sources.items()}
+    places = _places(header, sources)
     marked = _comment_columns(records, places)
     rows: list[SheetRow] = []
     left_out: dict[LeftOut, list[int]] = {reason: [] for reason in LeftOut}
@@ -148,6 +149,14 @@ def read_sheet(data: bytes, file: str, mapped: Mapping[str, str], used: Collecti
         )
     renamed = {column: heading for column, heading in sources.items() if column != heading}
     return Sheet(rows, renamed, {reason: numbers for reason, numbers in left_out.items() if numbers})
+
+
+def _places(header: Sequence[str], sources: Mapping[str, str]) -> dict[str, int]:
+    """Return the index of each column. If another column has its name, it is called `owner (column 4)`."""
+    places = {name or f"column_{index + 1}": index for index, name in enumerate(header)}
+    places |= {column: header.index(heading) for column, heading in sources.items()}
+    taken = set(places.values())
+    return places | {f"{name} (column {at + 1})": at for at, name in enumerate(header) if at not in taken}
 
 
 def _is_comment(cell: str) -> bool:

@@ -7,6 +7,7 @@ from typing import Any, Final
 from fivespot.core.bodies import value_at
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import LENT, LENT_VALUE
+from fivespot.core.text import warning
 from fivespot.core.tools.inventory.pattern import list_at, with_value
 from fivespot.core.tools.linting.startup_taint import KUBELET_TAINTS, has_taint
 
@@ -57,18 +58,20 @@ def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
 def taint_notes(machine: Mapping[str, Any]) -> list[str]:
     """Return what the taint of a manifest, or its lack, means for pods."""
     if not is_tainted(machine) and not is_registered(machine):
-        return ["with --taint, only pods that ask for lent machines run on them"]
+        return ["any pod may run on these hosts; add --taint to admit only pods that ask for lent hosts"]
     notes = [
         f"pods must tolerate {TAINT}; see docs/borrowers.md, or add this to their spec:",
         f"  tolerations: [{{key: {LENT}, operator: Exists}}]",
-        "CoreDNS does not tolerate it, so keep one worker without taints in the cluster",
+        "CoreDNS does not tolerate the taint, so keep one worker without taints in the cluster",
     ]
     # A plain Node gets its taints before it opens.
     if not is_registered(machine) and not machine["spec"].get("node"):
         kind = machine["spec"]["bootstrapSpec"]["kind"]
         notes.append(
-            f"the {kind} lacks the taint, so a pod may come first; "
-            f"start the kubelet with --register-with-taints={TAINT}"
+            warning(
+                f"the {kind} lacks the taint, so a pod may come first; "
+                f"start the kubelet with --register-with-taints={TAINT}"
+            )
         )
     return notes
 

@@ -1,0 +1,127 @@
+"""`5spot init`: the values of its options, and which options go together."""
+
+from collections.abc import Callable, Sequence
+from datetime import timedelta
+from pathlib import Path
+from typing import IO, Any, BinaryIO, Final
+
+import click
+from click.core import ParameterSource
+
+from fivespot.cli.options.selection import checked_selector
+from fivespot.core.api.cores import cores_in
+from fivespot.core.errors import InvalidSpec
+from fivespot.core.protocol.duties import FLAG_TRIGGERS, LOAD
+from fivespot.core.tools.inventory.choice import names_in
+from fivespot.core.tools.inventory.pattern import FleetPattern
+from fivespot.core.tools.inventory.reclaim import agent_note, duration_text, rejoin_field, waits_for_owner
+from fivespot.core.tools.inventory.reservation import SIZE
+from fivespot.core.tools.inventory.sheet import column_name
+
+_ONLY_WITH_SHEET: Final = {
+    "cluster_name": "--context chooses the cluster of the Nodes",
+    **dict.fromkeys(("label_columns", "mapped"), "Nodes have no columns"),
+    **dict.fromkeys(
+        ("k0s_version", "reserve_memory", "reserve_disk"),
+        "5-Spot does not install the kubelet of such a Node",
+    ),
+}
+_ONLY_WITH_NODES: Final = {
+    "programs": "a sheet has the column programs",
+    "away_for": "with Cluster API, no agent can report between two loans; use --nodes, or --rejoin instead",
+    "on_load": "it needs --away-for, and so a plain Node; use --nodes",
+    "wake_up": "with Cluster API, no agent can set a timer between two loans; use --nodes, or --keep-awake",
+}
+
+
+class SheetFile(click.File):
+    """The file of a sheet. After --nodes, the argument is more likely a second name."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> IO[Any]:
+        """Open the file."""
+        if (
+            ctx is not None
+            and (nodes := ctx.params.get("nodes"))
+            and value != "-"
+            and not Path(value).exists()
+        ):
+            raise click.UsageError(f"put commas between the names: --nodes {nodes[-1]},{value}", ctx)
+        return super().convert(value, param, ctx)
+
+
+def size(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
+    """Return a size such as `8Gi`."""
+    if text is not None and not SIZE.fullmatch(text):
+        raise click.BadParameter(f"{text!r}: write a size above 0 with Mi, Gi or Ti, such as 8Gi")
+    return text
+
+
+def rejoin(_context: click.Context, _option: click.Parameter, text: str | None) -> dict[str, str]:
+    """Return the field of `spec.reclaim` for `--rejoin`."""
+    try:
+        return {} if text is None else rejoin_field(text)
+    except InvalidSpec as error:
+        raise click.BadParameter(f"{text!r}: {error.remedy}") from error
+
+
+def away_for(_context: click.Context, _option: click.Parameter, span: timedelta | None) -> str | None:
+    """Return a duration as the API has it."""
+    try:
+        return None if span is None else duration_text(span)
+    except InvalidSpec as error:
+        raise click.BadParameter(error.remedy) from error
+
+
+def cores(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
+    """Return a number of cores such as `500m`."""
+    if text is not None and cores_in(text) is None:
+        raise click.BadParameter(f"{text!r}: write a number of cores above 0, such as 500m, 2 or 1.5")
+    return text
+
+
+def trigger_options(function: Callable[..., None]) -> Callable[..., None]:
+    """Add a flag for each trigger that has no value."""
+    for it in reversed(FLAG_TRIGGERS):
+        text = f"Give the host back at {it.event}.  [default: that of --like; else no]"
+        function = click.option(it.option, it.key, is_flag=True, help=text)(function)
+    return function
+
+
+def mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[str]) -> dict[str, str]:
+    """Return the heading of each column that `--column` names."""
+    mapped: dict[str, str] = {}
+    for text in texts:
+        column, _, heading = map(column_name, text.partition("="))
+        if not column or not heading:
+            raise click.BadParameter(f"{text!r}: write COLUMN=HEADING, such as address=DNSHostName")
+        if mapped.setdefault(column, heading) != heading:
+            raise click.BadParameter(f"{text!r}: {column} is {mapped[column]} already; remove one")
+    return mapped
+
+
+def require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
+    """Refuse SHEET with --nodes, neither of them, and the options of the one that is not given."""
+    if (sheet is None) == (not nodes):
+        raise click.UsageError(f"give SHEET or --nodes NAME{'' if sheet is None else ', but not both'}")
+    for text in nodes:
+        if not names_in(text):
+            checked_selector(text, "--nodes")
+    refused, source = (_ONLY_WITH_SHEET, "--nodes") if nodes else (_ONLY_WITH_NODES, "SHEET")
+    context = click.get_current_context()
+    for option in context.command.params:
+        name = option.name or ""
+        if name in refused and context.get_parameter_source(name) is ParameterSource.COMMANDLINE:
+            raise click.UsageError(f"{option.opts[0]} does not work with {source}: {refused[name]}")
+
+
+def require_agent(pattern: FleetPattern, *, has_programs: bool, give: str) -> None:
+    """Refuse the options that need the node agent, if the machines get none."""
+    given = click.get_current_context().params
+    if given[LOAD.key] and not waits_for_owner(pattern.machine):
+        raise click.UsageError("--on-load needs --away-for: for how long the load has to be low, such as 10m")
+    for option in ("--away-for", "--keep-awake", "--wake-up"):
+        if given[option[2:].replace("-", "_")] and not agent_note(pattern.machine, has_programs=has_programs):
+            others = " or ".join(it.option for it in FLAG_TRIGGERS)
+            raise click.UsageError(
+                f"{option} needs the node agent, which watches for the owner: add {give} or {others}"
+            )

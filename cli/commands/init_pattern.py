@@ -1,0 +1,102 @@
+"""`5spot init`: the machine that it copies, which is the default one or that of `--like`."""
+
+import os
+import re
+from collections.abc import Sequence
+from typing import Final
+
+import attrs
+import click
+
+from fivespot.cli.fleets import load_documents, require_sound
+from fivespot.core import zones
+from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.names import LAST_APPLIED, MACHINE_KIND
+from fivespot.core.text import listed, warning
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.inventory.pattern import (
+    FleetPattern,
+    default_pattern,
+    pattern_in,
+    with_value,
+    without_state,
+)
+
+_K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0s\.[0-9]+")
+
+
+@attrs.frozen(kw_only=True)
+class Wish:
+    """What the options ask for, with a sheet or with Nodes.
+
+    Attributes:
+        notes: about the pattern. The first one describes its schedule.
+        may_rename: whether the user has named the time zone, but not the schedule.
+    """
+
+    pattern: FleetPattern
+    notes: Sequence[str]
+    may_rename: bool
+    overwrite: bool
+    allowed: AllowedGroups
+    output: str
+
+
+def built_in_pattern(
+    cluster: str | None, timezone: str | None, version: str | None
+) -> tuple[FleetPattern, list[str]]:
+    """Return the default pattern, and what the user must know about it."""
+    known = timezone or _local_zone()
+    timezone = zones.canonical(known or zones.DEFAULT).replace("Etc/UTC", "UTC")
+    pattern = default_pattern(cluster, timezone)
+    notes = [f"for nights and weekends in {timezone}; see their week with `5spot simulate FILE`"]
+    if not known:
+        notes.append(
+            warning(f"this computer's time zone is unknown, so the schedule has {timezone}; set --timezone")
+        )
+    if cluster is None:
+        return pattern, notes
+    if version is None:
+        notes.append("each join installs the newest k0s; set --k0s-version to that of the cluster")
+        return pattern, notes
+    if not _K0S_VERSION.fullmatch(version):
+        raise click.BadParameter(
+            f"{version!r}: write a version such as v1.37.2+k0s.0", param_hint="'--k0s-version'"
+        )
+    machine = with_value(pattern.machine, "spec.bootstrapSpec.spec.version", version)
+    return attrs.evolve(pattern, machine=machine), notes
+
+
+def _local_zone() -> str | None:
+    named = os.environ.get("TZ", "").lstrip(":") or "/etc/localtime"
+    name = os.path.realpath(named).rpartition("zoneinfo/")[2] if named.startswith("/") else named
+    return name if name in zones.names() else None
+
+
+def file_pattern(path: str, allowed: AllowedGroups, *, for_nodes: bool) -> tuple[FleetPattern, list[str]]:
+    """Return the pattern of a file, and what the copies do not get."""
+    documents, problems = load_documents([path])
+    fleet = Fleet.from_documents(documents, problems, allowed)
+    require_sound(fleet, [path], "printed")
+    bodies = [one.body for one in documents]
+    pattern, state = without_state(pattern_in(bodies, fleet, path, for_nodes=for_nodes))
+    name, spec = pattern.machine["metadata"]["name"], pattern.machine["spec"]
+    notes = [f"like {name}"]
+    if not pattern.providers:
+        notes.append(
+            warning(
+                f"{path} lacks {spec['schedule']['kind']} {spec['schedule']['name']}, so the output does, too"
+            )
+        )
+    first = next(body for body in bodies if body["kind"] == MACHINE_KIND)
+    copied = {LAST_APPLIED, *pattern.machine["metadata"].get("annotations", ())}
+    state += [
+        f"the annotation {key}" for key in first["metadata"].get("annotations") or () if key not in copied
+    ]
+    if state:
+        notes.append(warning(f"not copied, also not to {name} itself: {', '.join(state)}"))
+    if unshared := pattern.unshared:
+        notes.append(
+            warning(f"the machines of {path} differ in {listed(unshared, 20)}; the copies follow {name}")
+        )
+    return pattern, notes

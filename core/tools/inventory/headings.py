@@ -1,0 +1,72 @@
+"""What `5spot init` says about the columns of a sheet: which it has renamed, and which it ignores."""
+
+import difflib
+import re
+import shlex
+from collections.abc import Sequence
+from typing import Final
+
+from fivespot.core.text import listed, warning
+from fivespot.core.tools.inventory.columns import COLUMNS, REQUIRED
+from fivespot.core.tools.inventory.sheet import Sheet, filled_columns
+
+_SIMILAR: Final = {
+    "programs": r"prog(ram[a-z]*|s)?|app(lication)?s?|software|process(es)?|commands?|executables?|kill\w*",
+    "namespace": "namespaces?|ns",
+    "labels": "labels?",
+    "priority": "prio(rity)?",
+    "port": "(ssh)?port",
+    "ssh_user": "ssh_?(user[a-z]*|login)|^(login|user_?name|user)$",
+    "ssh_secret": "(ssh)?secret|ssh_?key",
+}
+"""Words in a heading whose author may have meant an optional column."""
+_FOR_ALL_ROWS: Final = {
+    "--timezone": "time_?zone|tz",
+    "--like": "schedule|hours|windows?",
+    "--cluster": "cluster(_?name)?",
+    "--taint": "taints?",
+    "--k0s-version": "k0s(_?version)?",
+    "--on-unlock": "on_?unlock",
+    "--keep-awake": "keep_?awake",
+    "--rejoin": "rejoin(_?after)?",
+    "--reserve-memory": "reserved?_memory",
+    "--reserve-disk": "reserved?_disk",
+}
+"""Headings of settings that only an option makes."""
+_SWITCH: Final = "(en|dis)abled|active|lend|skip|excluded?|kill_?switch"
+
+
+def column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:
+    """Return notes that name each renamed and each ignored column. One that seems meant gets a warning."""
+    # A misspelt column becomes a label, so the note says which it is.
+    notes = [
+        f"{'' if column in COLUMNS else 'the label '}{column} is read from the column {heading}"
+        for column, heading in sheet.sources.items()
+    ]
+    filled, others = filled_columns(sheet.rows), []
+    for name in sorted(filled.difference(COLUMNS, labels, sheet.sources.values())):
+        if remedy := _remedy(name, sheet):
+            notes.append(warning(f"the column {name} is ignored; {remedy}"))
+        else:
+            others.append(name)
+    if others:
+        notes.append(f"ignored columns: {listed(others, len(others))}; --label COLUMN makes one a label")
+    return notes
+
+
+def _remedy(heading: str, sheet: Sheet) -> str:
+    """Return how to get the effect that a heading suggests; empty if it suggests none."""
+    if re.fullmatch("column_[0-9]+", heading):
+        return "it has values, but no heading. If they belong to a list, put the whole list into one cell"
+    if re.fullmatch(_SWITCH, heading):
+        return "every row is lent. To leave a row out, begin it with #"
+    for option, words in _FOR_ALL_ROWS.items():
+        if re.fullmatch(words, heading):
+            return f"{option} sets this for all rows, so make one sheet for each value"
+    near = [name for name, words in _SIMILAR.items() if re.search(f"(?<![a-z])({words})(?![a-z])", heading)]
+    near += difflib.get_close_matches(heading, COLUMNS.keys() - REQUIRED, 1, 0.8)
+    if not near:
+        return ""
+    if (column := near[0]) in filled_columns(sheet.rows) or " (column " in heading:
+        return f"if it means {column}, move its values into the column {sheet.sources.get(column, column)}"
+    return f"if it means {column}, add --column {shlex.quote(f'{column}={heading}')}"

@@ -1,0 +1,79 @@
+"""What `5spot init` leaves out of a sheet or replaces, it names in a warning, before its advice."""
+
+import contextlib
+
+import pytest
+
+from fivespot.cli.output import echo_remarks
+from fivespot.cli.terminal import escaped_output
+from fivespot.core.tools.inventory.columns import program_entries
+from tests.cli.running import lines, one_line, written
+from tests.cli.test_init import init
+from tests.cli.test_init_nodes import printed
+from tests.cli.test_whole_words import Terminal
+
+
+def with_columns(folder, headings, cells, *flags):
+    return init(folder, f"name,address,{headings}\ndesk-1,192.0.2.1,{cells}\n", *flags)
+
+
+def test_lists_of_other_languages_are_split():
+    for cell in ("[a, b]", "['a', 'b']", '[\n "a",\n "b"\n]', "{a,b}", "('a', 'b',)", '@("a","b")', "'a'; b"):
+        assert program_entries(cell) == ["a", "b"], cell
+    for cell in ("(sd-pam)", "argv:[x", "train --gpus=0,1", "Baldur's Gate", "[Jj]ava"):
+        assert program_entries(cell) == [cell]
+    assert program_entries('["run --on=a,b"]') == ["run --on=a,b"]
+    for cell in ("[a", "a, b]", "[[a, b]]", "c(a, b)", "killIfCommands: [a, b]", "[argv:a, b"):
+        with pytest.raises(ValueError, match="brackets"):
+            program_entries(cell)
+
+
+def test_program_is_read_unless_it_has_another_use(tmp_path):
+    done = with_columns(tmp_path, "Program,processor,support", '"[java, blender]",i7,x')
+    assert printed(done)[1]["spec"]["killIfCommands"] == ["java", "blender"]
+    assert "Warning" not in done.err
+    for flag in ("--label=program", "--column=course=program"):
+        assert "killIfCommands" not in printed(with_columns(tmp_path, "program", "physics", flag))[1]["spec"]
+    assert "two columns" in with_columns(tmp_path, "program,Program", "a,b").err
+
+
+def test_lost_value_gets_a_warning_before_advice(tmp_path, subtests):
+    for headings, cells, flags, said in (
+        ("Applications", "java", "", "add --column programs=applications"),
+        ("priorty", "7", "", "add --column priority=priorty"),
+        ("Anwendungen", "java", "", "no machine has a program"),
+        ("programs,Program 2", "java,steam", "", "program_2 is ignored; if it means programs, move"),
+        ("programs,apps", "java,steam", "--column=programs=apps", "programs (column 3) is ignored"),
+        ("apps,apps", "java,", "", "apps (column 3) is ignored"),
+        ("Time zone", "Asia/Tokyo", "", "--timezone sets this for all rows"),
+        ("Enabled", "False", "", "every row is lent"),
+        ("programs", "yes", "", "'yes' in line 2"),
+        ("programs", "java\ndesk-2,192.0.2.2", "", "no program in line 3,"),
+        ("programs", "java\n#desk-2,192.0.2.2", "", "no machine from line 3"),
+        ("namespace", "east", "-n west", "replaces 'west' of --namespace in line 2"),
+    ):
+        with subtests.test(said):
+            err = with_columns(tmp_path, headings, cells, *flags.split()).err
+            assert one_line(err, "Warning: ", said)
+            assert err.startswith("\n".join(lines(err, "Warning: ")))
+    assert "Warning" not in with_columns(tmp_path, "namespace", "West", "-n", "west", "--on-unlock").err
+
+
+def test_lost_values_of_the_pattern_are_named(tmp_path):
+    schedule, machine = printed(with_columns(tmp_path, "programs", "java"))
+    like = written(tmp_path, schedule, machine)
+    assert "Warning" not in with_columns(tmp_path, "programs", "steam; java", "--like", like).err
+    machine["metadata"]["annotations"] = {"ticket": "7"}
+    machine["spec"] |= {"clusterName": "day", "kubeconfigSecretRef": {"name": "day"}}
+    err = with_columns(tmp_path, "programs", "steam", "--like", written(tmp_path, schedule, machine)).err
+    for said in ("'java' of --like in line 2", "annotation ticket", "spec.kubeconfigSecretRef"):
+        assert one_line(err, "Warning: ", said)
+
+
+@pytest.mark.parametrize(("no_color", "mark"), [("", "\x1b[33m\x1b[1mWarning: \x1b[0m"), ("1", "Warning: ")])
+def test_terminal_colours_only_the_mark(monkeypatch, no_color, mark):
+    for name, value in {"COLUMNS": "80", "TERM": "xterm", "NO_COLOR": no_color}.items():
+        monkeypatch.setenv(name, value)
+    with contextlib.redirect_stderr(Terminal()) as screen, escaped_output():
+        echo_remarks(["advice"], warnings=["\x1b[2J"])
+    assert screen.getvalue() == f"{mark}\\u001b[2J\nadvice\n"
