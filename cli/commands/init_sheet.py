@@ -58,8 +58,7 @@ def print_rows(
     mapped: Mapping[str, str],
 ) -> None:
     """Print the manifests for the rows of a sheet, and on standard error what they lack."""
-    with progress("reading the sheet"):
-        manifests, notes = _manifests(wish, sheet, label_columns, mapped)
+    manifests, notes = _manifests(wish, sheet, label_columns, mapped)
     namespaces = [*dict.fromkeys(it["metadata"].get("namespace") for it in manifests)]
     read = _Reading(notes=[_REPLACES]) if wish.overwrite else _read(cluster, namespaces, wish.pattern)
     found = sheet_addition(manifests, read.existing, read.namespace, may_rename=wish.may_rename)
@@ -94,9 +93,10 @@ def _manifests(
     notes += column_notes(read, labels)
     if like is None and (note := agent_note(pattern.machine, has_programs=has_programs)):
         notes.append(f"{note}; see docs/agent.md")
-    manifests, problems = manifests_of(
-        rows, pattern, file=sheet.name, label_columns=labels, allowed=wish.allowed
-    )
+    with progress(f"checking {counted(len(rows), 'row')}"):
+        manifests, problems = manifests_of(
+            rows, pattern, file=sheet.name, label_columns=labels, allowed=wish.allowed
+        )
     require_no_problems(problems, "printed")
     options = dict.fromkeys(COLUMNS if like else (), "--like")
     options |= {"namespace": "--namespace"} if given["namespace"] else {}
