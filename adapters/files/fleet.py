@@ -67,7 +67,7 @@ def _add(contents: Contents, text: Text) -> None:
         if Path(text.file).name in KUSTOMIZATIONS:
             contents.ignored_kustomizations.append(text.file)
             return
-        if text.in_folder and _is_foreign(text, values, broken=len(values) < len(parts)):
+        if not parts or (text.in_folder and _is_foreign(text, values, broken=len(values) < len(parts))):
             contents.skipped_files.append(text.file)
             return
     for part in parts:
@@ -86,7 +86,7 @@ def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
     chart = is_in_chart(text.file)
     if broken:
         return not names_our_kind(text.content.decode("latin-1"), chart=chart)
-    return chart or not values or not all(map(is_object, values))
+    return chart or not all(map(is_object, values))
 
 
 def _parts(text: Text) -> Iterator[tuple[Any, Origin, str] | Problem]:

@@ -142,9 +142,10 @@ def command(
         whole = load_fleet(paths, allowed)
         require_sound(whole, paths, "simulated")
         fleet = _selected(whole, selection)
+        echo_remarks(warnings=paused_machines(fleet))
         if at is not None:
             instant = instant_of(at, "--at", fleet, display_tz=display_tz)
-            echo_remarks(warnings=paused_machines(fleet) + unknown_answers(fleet, through=instant))
+            echo_remarks(warnings=unknown_answers(fleet, through=instant))
             with progress("simulating"):
                 print_verdicts(verdicts(fleet, instant), answers(fleet, instant), output, display_tz)
             return

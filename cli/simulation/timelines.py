@@ -14,7 +14,6 @@ from fivespot.core.text import counted, warning
 from fivespot.core.tools.simulation.as_json import as_json, story_as_json
 from fivespot.core.tools.simulation.grouping import once_per_group
 from fivespot.core.tools.simulation.results import MachineStory, ProviderStory, Run
-from fivespot.core.tools.simulation.script.events import no_effect
 from fivespot.core.tools.views.timelines import short_cause
 from fivespot.core.zones import zone
 
@@ -39,11 +38,10 @@ def print_run(run: Run, output: str, display_tz: str | None) -> None:
 
 def remarks_of(run: Run, display_tz: str | None) -> Iterator[str]:
     """Yield the run's warnings, and the local time of each event of its script."""
-    in_utc = {no_effect(event) for event in run.script if event.ignored}
-    yield from (warning(text) for text in run.warnings if text not in in_utc)
+    yield from map(warning, run.warnings)
     for event in run.script:
-        when = clock(event.at, zone(display_tz or event.timezone))
-        yield warning(no_effect(event, when)) if event.ignored else f"script:  {when}  {event}"
+        text = f"{clock(event.at, zone(display_tz or event.timezone))}  {event}"
+        yield warning(f"{text} has no effect: {event.ignored}") if event.ignored else f"script:  {text}"
 
 
 def _texts(run: Run, render: Callable[[MachineStory], str]) -> Iterator[str]:

@@ -5,7 +5,6 @@ from datetime import UTC, datetime, timedelta
 import pytest
 
 from fivespot.core import Fleet, simulate
-from fivespot.core.names import PAUSED
 from tests.cli.running import run, written
 from tests.core.tools.simulation.test_providers import composite, machine_on, manual, nights, provider
 
@@ -67,12 +66,10 @@ def test_schedules_that_answer_get_no_warning() -> None:
     assert _day(_fleet(nights("other"), *unused_cycle)).warnings == ()
 
 
-def test_run_warns_of_a_pause_and_an_event_without_effect() -> None:
-    desk, *others = _fleet(*_chain(1))
-    (ignored,) = _day([desk, *others], script={"at": START, "release": "desk-1"}).warnings
-    assert "release: default/desk-1 has no effect" in ignored
-    desk["metadata"]["annotations"] = {PAUSED: ""}
-    assert PAUSED in _day([desk, *others]).warnings[0]
+def test_event_without_effect_is_named_only_in_the_script() -> None:
+    """Released programs may assert that such a run has no warnings."""
+    day = _day(_fleet(*_chain(1)), script={"at": START, "release": "desk-1"})
+    assert (day.warnings, [bool(event.ignored) for event in day.script]) == ((), [True])
 
 
 def test_warnings_come_before_what_was_left_out(tmp_path) -> None:

@@ -244,8 +244,7 @@ class Run:
     """The outcome of a simulation over the half-open range from `start` to `end`.
 
     Attributes:
-        warnings: a sentence for each provider that has no answer or cannot be computed, each pause, and each
-            event of the script that has no effect.
+        warnings: a sentence for each provider that has no answer or cannot be computed.
         script: the events of the script, in order of time.
         fleet: the fleet that was simulated.
     """

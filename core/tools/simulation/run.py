@@ -18,9 +18,9 @@ from fivespot.core.tools.simulation.history import Shift
 from fivespot.core.tools.simulation.place import Place
 from fivespot.core.tools.simulation.reclaim_times import ReclaimSeries
 from fivespot.core.tools.simulation.results import AnswerInterval, MachineStory, ProviderStory, Run
-from fivespot.core.tools.simulation.script.events import ENDS, ScriptEvent, Verb, no_effect
+from fivespot.core.tools.simulation.script.events import ENDS, ScriptEvent, Verb
 from fivespot.core.tools.simulation.script.reading import read_script
-from fivespot.core.tools.simulation.unknown_answers import paused_machines, unknown_absences, unknown_answers
+from fivespot.core.tools.simulation.unknown_answers import unknown_absences, unknown_answers
 from fivespot.core.tools.simulation.world import World
 
 MAX_LENGTH: Final = timedelta(days=3660)
@@ -93,16 +93,12 @@ def simulate(
     places = {key: place for key, (place, _) in outcomes.items()}
     answered = {it.target for it in scripted.get("", ()) if it.verb is Verb.ANSWER}
     last = end - timedelta.resolution
-    warnings = (
-        paused_machines(fleet) + unknown_answers(fleet, answered, through=last) + unknown_absences(fleet)
-    )
+    warnings = unknown_answers(fleet, answered, through=last) + unknown_absences(fleet)
     if events:
         # An edit may refer to another provider.
         machines = tuple(Machine(view=places[it.key].fake.machine) for it in fleet.machines)
         providers = tuple(it.provider for it in world.providers.values())
         warnings += unknown_answers(Fleet(machines=machines, providers=providers), answered, through=last)
-    effects = tuple(_with_effects(events, places, end))
-    warnings += tuple(no_effect(it) for it in effects if it.ignored)
     stories = [
         MachineStory(
             namespace=member.machine.view.metadata.namespace,
@@ -135,7 +131,7 @@ def simulate(
         providers=tuple(sorted(answers, key=lambda story: (story.namespace, story.name, story.kind))),
         problems=fleet.problems,
         warnings=tuple(dict.fromkeys(warnings)),
-        script=effects,
+        script=tuple(_with_effects(events, places, end)),
         fleet=fleet,
     )
 

@@ -6,7 +6,6 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.instant import format_instant
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.values import TextEnum, short_repr
 
@@ -66,8 +65,3 @@ class ScriptEvent:
         return f"{self.verb.value}: {self.machine or f'{kind} {namespace}/{name}'}" + (
             f" ({detail})" if detail else ""
         )
-
-
-def no_effect(event: ScriptEvent, when: str = "") -> str:
-    """Return the warning for an ignored event. `when` is its time as text; by default in UTC."""
-    return f"{when or format_instant(event.at)}  {event} has no effect: {event.ignored}"
