@@ -4,8 +4,7 @@ from collections.abc import Collection, Iterable
 from datetime import date, datetime
 from typing import Final, assert_never
 
-import click
-
+from fivespot.cli.output import echo_remarks
 from fivespot.core.text import one_line
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade
 from fivespot.core.zones import zone
@@ -66,8 +65,7 @@ def finding_as_json(finding: Diagnosis) -> dict[str, object]:
 
 def warn_unchecked(findings: Iterable[Diagnosis]) -> None:
     """Print a warning on standard error for each check that could not be made."""
-    for each in findings:
-        click.echo(f"warning: {each.subject}: {one_line(each.message)}", err=True)
+    echo_remarks(warnings=(f"{each.subject}: {one_line(each.message)}" for each in findings))
 
 
 def _split(name: str) -> tuple[str, str]:

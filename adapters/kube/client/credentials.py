@@ -163,6 +163,9 @@ async def _run(plugin: Plugin) -> Issued:
     except asyncio.CancelledError:
         with contextlib.suppress(ProcessLookupError):
             process.kill()
+        # A pipe that outlasts the event loop causes a traceback.
+        with contextlib.suppress(TimeoutError):
+            await asyncio.wait_for(process.communicate(), 1)
         raise
     return plugin.issued(await process.wait(), output)
 
