@@ -12,7 +12,7 @@ from fivespot.cli.commands.uninstall_nodes import clean_nodes
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.instants import SPAN
 from fivespot.cli.options.selection import require_one_scope, selection_options
-from fivespot.cli.output import columns, echo_json, output_option
+from fivespot.cli.output import columns, echo_json, echo_remarks, output_option
 from fivespot.cli.terminal import progress
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.bodies import name_of
@@ -76,19 +76,22 @@ _START = "if none runs, start one: 5spot controller run"
 def command(
     yes: bool, open_nodes: bool, timeout: timedelta, selection: Selection, output: str, cluster: ClusterAccess
 ) -> None:
-    """Delete all ScheduledMachines, but leave their machines in the clusters, as `kubectl delete
-    --cascade=orphan` does.
+    """Delete all ScheduledMachines: plain Nodes are drained and closed, and Machines of Cluster API keep
+    running.
 
-    Run this command before you delete the CRDs. If you delete the CRDs first, every machine leaves its
-    cluster.
+    Without --yes, the command only shows what would happen. Run it before you delete the CRDs. If you delete
+    the CRDs first, every Machine is removed, and plain Nodes may stay open.
 
-    The command also removes the finalizers, so it works without a running controller. It warns of each
-    host that has missed its reset, or may miss it, and prints the commands that remove temporary taints
-    and labels from the Nodes of Cluster API.
+    Plain Nodes (spec.node) need a running controller, which drains and closes them. The command waits for
+    that, and prints the command that opens the Nodes. With --open-nodes, it opens them itself, also if their
+    machines or the CRDs are gone already.
 
-    Machines with spec.node are different: they need a running controller, which drains and closes their
-    Nodes. The command waits for that, and prints the command that opens the Nodes. With --open-nodes, it
-    opens them itself, also if their machines or the CRDs are gone already.
+    Lent hosts of Cluster API stay in their clusters, as after `kubectl delete --cascade=orphan`, and their
+    owners can no longer reclaim them. This needs no controller. The command warns of each host that has
+    missed its reset, or may miss it, and prints the commands that remove temporary taints and labels from
+    the Nodes.
+
+    docs/uninstalling.md has all steps.
     """
     require_one_scope(selection)
 
@@ -128,11 +131,11 @@ async def _uninstall(
         machines = list((await gateway.list(resource, namespace)).each())
         count, keys = counted(len(machines), "ScheduledMachine"), set(map(name_of, machines))
         # Before the deletion: it removes the conditions, also if the command fails afterwards.
-        for machine in machines:
-            if warning := reset_warning(machine) or node_warning(machine):
-                click.echo(f"warning: {name_of(machine)}: {one_line(warning)}", err=True)
-        for note in left_on_nodes(machines):
-            click.echo(f"note: {note}", err=True)
+        problems = {name_of(each): reset_warning(each) or node_warning(each) for each in machines}
+        echo_remarks(
+            [f"note: {note}" for note in left_on_nodes(machines)],
+            warnings=[f"{name}: {one_line(text)}" for name, text in problems.items() if text],
+        )
         # Also with --yes: a user who may not read Nodes learns that before the deletion.
         cleanups = await clean_nodes(gateway, namespace, (), keys, dry_run=True) if open_nodes else []
         if patience is None:
@@ -210,7 +213,7 @@ async def _disown(gateway: "Gateway", machine: "Object", *, warn: bool) -> None:
             continue
         except Forbidden as error:
             if warn:
-                click.echo(f"warning: the garbage collector has to orphan this {kind}: {error}", err=True)
+                echo_remarks(warnings=[f"the garbage collector has to orphan this {kind}: {error}"])
 
 
 async def _remaining(

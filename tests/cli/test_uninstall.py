@@ -94,7 +94,7 @@ def test_missed_reset_is_printed_on_standard_error(tmp_path: Path) -> None:
         for options in ((), ("--yes",)):
             done = run("uninstall", *options, "--kubeconfig", kubeconfig)
             assert (done.status, "k0s" in done.out) == (0, False)
-            assert one_line(done.err, "warning") == f"warning: default/desk-01: {warning}"
+            assert one_line(done.err, "Warning") == f"Warning: default/desk-01: {warning}"
 
 
 @pytest.mark.parametrize("refused", ["delete", "other kinds"])
@@ -117,7 +117,7 @@ def test_uninstall_orphans_the_objects_itself_if_it_may(tmp_path: Path, refused:
                 )
             )
             first = await asyncio.to_thread(run, *command)
-            assert (first.status, first.err.count("warning")) == ((1, 0) if refused == "delete" else (0, 3))
+            assert (first.status, first.err.count("Warning: ")) == ((1, 0) if refused == "delete" else (0, 3))
             left = [item for kind in (CAPI, BOOTSTRAPS, HOSTS) for _, item in server.world.store.items(kind)]
             owners = [item["metadata"].get("ownerReferences") or [] for item in left]
             assert owners == [[], [_OTHER_OWNER], [_OTHER_OWNER]]

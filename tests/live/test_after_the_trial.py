@@ -189,6 +189,11 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
         assert terminal.popen.wait(timeout=240) == 0
     finally:
         terminal.stop()
+    wait_until(lambda: "leading" in journal(server), seconds=120, what="the service leads")
+    trial.type(*commands("upgrading.md", "A systemd service")[1:])
+    wait_until(
+        lambda: "leading" in journal(server).partition("Stopped ")[2], seconds=120, what="it leads again"
+    )
     check_confinement(trial, server)
 
     (trial.folder / "first-pod.yaml").write_text(*sections.blocks("trial.md", "Run a first pod", "yaml"))

@@ -1,24 +1,33 @@
 """Uninstall 5-Spot on a real server with its garbage collector. The machines must stay in their cluster."""
 
+import json
+import re
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 
+from fivespot.core import names
 from tests.cli.running import run
-from tests.live import product
+from tests.docs import sections
+from tests.live import installed, product
 from tests.live.product import World, machine
+from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.controlplane import ControlPlane
+from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
+from tests.support.shipped import output_of
+from tests.support.standins import crds
 
-NAMESPACE = "leaving"
+NAMESPACE = "floor-2"
 NAMES = ("by-hand", "while-down", "by-command")
 KINDS = ("machines.cluster.x-k8s.io", "k0sworkerconfigs", "remotemachines")
 DELETED = ("background", "foreground")
 """Machines that are deleted in these ways before the command runs. They must not stay."""
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def world(control_plane: ControlPlane, tmp_path_factory: pytest.TempPathFactory) -> Iterator[World]:
     """The running product."""
     with product.world(control_plane, tmp_path_factory.mktemp("product")) as running:
@@ -72,3 +81,63 @@ def test_machines_outlive_their_uninstallation(world: World) -> None:
         assert "ownerReferences" not in item["metadata"]
     for name in NAMES:
         assert not world.get(NAMESPACE, "node", name)["spec"].get("unschedulable")
+
+
+def lend_both_ways(world: World) -> None:
+    """Lend the hosts of the manual: the plain Node desk-7, and desk-8 through Cluster API."""
+    product.namespace_with_cluster(world, NAMESPACE, "grid")
+    meta = {"name": "desk-7", "labels": {names.CONSENT: NAMESPACE}}
+    status = {"conditions": [{"type": "Ready", "status": "True"}]}
+    node = {"apiVersion": "v1", "kind": "Node", "metadata": meta, "status": status}
+    world.plane.kubectl("create", "-f", "-", input=json.dumps(node))
+    plain = machine(NAMESPACE, "desk-7")
+    plain["spec"] = {"node": {"name": "desk-7"}, "schedule": plain["spec"]["schedule"]}
+    world.apply(product.open_now(NAMESPACE), plain, machine(NAMESPACE, "desk-8", killIfCommands=["steam"]))
+    world.wait_for_phases(NAMESPACE, {"desk-7": "Active", "desk-8": "Active"})
+    wait_until(lambda: "reclaim-agent" in marks(world, "desk-8"), seconds=60, what="the agent's label")
+
+
+def marks(world: World, name: str) -> str:
+    node = world.plane.get("node", name)
+    return str([node["spec"], node["metadata"].get("labels"), node["metadata"].get("annotations")])
+
+
+@pytest.mark.ci(0)
+def test_page_uninstalls_both_ways_in_its_order(
+    start_control_plane: StartControlPlane, control_plane_programs: Path, tmp_path: Path
+) -> None:
+    def shell(line: str) -> str:
+        environment = sections.environment_with(control_plane_programs.resolve())
+        environment |= {"KUBECONFIG": str(plane.admin_kubeconfig), "HOME": str(tmp_path)}
+        return output_of(*sections.bash("exec 2>&1", line), cwd=product.ROOT, env=environment)
+
+    def follow(heading: str) -> str:
+        """Run the commands of a section, and compare what they print with the page. `...` is any text."""
+        for example in "".join(sections.blocks("uninstalling.md", heading, "console")).split("$ ")[1:]:
+            line, _, shown = example.partition("\n")
+            printed = shell(line)
+            assert re.search(".*".join(map(re.escape, shown.split("..."))), printed, re.DOTALL), printed
+        return printed
+
+    page = (product.ROOT / "docs/uninstalling.md").read_text()
+    decide, delete, _on_the_host, open_nodes, check = re.findall(r"(?m)^### (\d\. .*)", page)
+    # The plain Node has no kubelet, and has to stay Ready.
+    controllers = [name for name in DEFAULT_CONTROLLERS if name != "node-lifecycle-controller"]
+    with start_control_plane(controllers=controllers) as plane:
+        crds.install(plane)
+        for folder in ("", "own-cluster", "node-agent"):
+            installed.apply(plane, folder)
+        plane.wait_for_definitions()
+        with product.processes(plane, tmp_path) as world:
+            lend_both_ways(world)
+            follow(decide)
+            wait_until(lambda: "reclaim-agent" not in marks(world, "desk-8"), seconds=60, what="no agent")
+            shell("\n".join(re.findall("kubectl .* desk-8.*", follow(delete))))
+            assert names.CLOSED_TAINT in marks(world, "desk-7")
+            follow(open_nodes)
+            follow(check)
+        assert "deleted" in follow("With kustomize")
+        left = shell("kubectl get crd,namespace,clusterrole,clusterrolebinding,validatingadmissionpolicy")
+        assert not re.search("5spot|unschedulable", left + marks(world, "desk-7") + marks(world, "desk-8"))
+        for kind in KINDS:
+            assert "deletionTimestamp" not in world.get(NAMESPACE, kind, "desk-8")["metadata"]
