@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import gc
 import sys
 import traceback
 from collections.abc import Iterator, Mapping
@@ -12,7 +13,13 @@ import click
 
 from fivespot.adapters.files.collector import without_garbage_collection
 from fivespot.adapters.streams import drop_output
-from fivespot.cli.fleets import load_documents, path_arguments, require_no_problems, require_sound
+from fivespot.cli.fleets import (
+    advice_last,
+    load_documents,
+    path_arguments,
+    require_no_problems,
+    require_sound,
+)
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
@@ -124,7 +131,7 @@ def command(
         raise click.UsageError("--server-side and --field-manager need a cluster; leave out OLD")
     if force_conflicts and not server_side:
         raise click.UsageError("--force-conflicts only works with --server-side")
-    with _errors_above_one():
+    with _errors_above_one(), advice_last():
         with progress("comparing"):
             if old_paths:
                 change = _from_files(old_paths[0], new_path, selection, allowed)
@@ -203,6 +210,9 @@ def _from_files(old_path: str, new_path: str, selection: Selection, allowed: All
             "or leave out OLD to compare with the cluster"
         )
         raise click.ClickException(message)
+    # Both fleets live to the end. Searching them for garbage would take a tenth of the command's time.
+    gc.freeze()
+    click.get_current_context().call_on_close(gc.unfreeze)
     return _Change(old, new)
 
 

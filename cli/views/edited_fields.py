@@ -99,4 +99,6 @@ def _old_and_new(edit: Edit) -> str:
 def _value(value: object) -> str:
     if value is None:
         return "(not set)"
+    if isinstance(value, list):  # the encoder is fast only for a single text
+        return f"[{', '.join(map(_value, value))}]"
     return HIDDEN if value == HIDDEN else _JSON.encode(value)

@@ -7,11 +7,13 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from itertools import zip_longest
-from typing import Any, Final, NamedTuple
+from types import NoneType
+from typing import Any, Final, NamedTuple, cast
 
 import attrs
 
 from fivespot.core.api.duration import Duration
+from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.api.schema import Schema, Type, json_path, schema_of
 from fivespot.core.instant import format_instant
 from fivespot.core.names import LAST_APPLIED, MACHINE_KIND
@@ -23,6 +25,8 @@ HIDDEN: Final = "(hidden)"
 _LABELS: Final = "metadata.labels"
 _OPEN: Final = Schema(type=Type.OPEN)
 _TEXTS: Final = Schema(type=Type.MAP, item=Schema(type=Type.STRING))
+_MAPPING: Final = (Mapping, NoneType)
+_LIST: Final = (list, tuple, NoneType)
 _PUBLIC: Final = re.compile(r"spec\.(bootstrapSpec\.spec\.version|infrastructureSpec\.spec\.(address|port))")
 """The fields without a schema that are shown. Any other, such as an argument or a file, may have a token."""
 _ANNOTATION: Final = re.compile(r"(spec\.\w+\.)?(metadata\.)?annotations\.")
@@ -81,7 +85,7 @@ def relabelled(edits: Edits) -> Iterator[tuple[str, str]]:
 def _of_machine(old: Machine, new: Machine) -> Iterator[Edit]:
     before, after = old.view, new.view
     if before.spec is not None and after.spec is not None:
-        yield from _edits(schema_of(type(after.spec)), "spec", before.spec, after.spec)
+        yield from _edits(schema_of(ScheduledMachineSpec), "spec", before.spec, after.spec)
     elif before.spec is not after.spec:
         yield Edit("spec", *("valid" if it.spec else "invalid, so not compared" for it in (before, after)))
     yield from _of_metadata(*((it.metadata.labels, it.metadata.annotations) for it in (before, after)))
@@ -90,7 +94,7 @@ def _of_machine(old: Machine, new: Machine) -> Iterator[Edit]:
 def _of_provider(old: Provider, new: Provider) -> Iterator[Edit]:
     before, after = provider_spec(old), provider_spec(new)
     if type(before) is type(after) and attrs.has(type(after)):
-        yield from _edits(schema_of(type(after)), "spec", before, after)
+        yield from _edits(schema_of(cast("type", type(after))), "spec", before, after)
     elif before != after:
         yield from _edits(_OPEN, "spec", old.body.get("spec"), new.body.get("spec"))
     metadata = (it.body["metadata"] for it in (old, new))
@@ -98,6 +102,8 @@ def _of_provider(old: Provider, new: Provider) -> Iterator[Edit]:
 
 
 def _of_metadata(old: Sequence[Mapping[str, str]], new: Sequence[Mapping[str, str]]) -> Iterator[Edit]:
+    if old == new:
+        return
     for path, before, after in zip((_LABELS, "metadata.annotations"), old, new, strict=True):
         # kubectl's copy of the manifest only repeats the other edits.
         yield from (it for it in _edits(_TEXTS, path, before, after) if it.field != f"{path}.{LAST_APPLIED}")
@@ -110,23 +116,25 @@ def _edits(schema: Schema, path: str, old: Any, new: Any) -> list[Edit]:
     inner = [
         edit
         for name, child, before, after in _parts(schema, old, new)
-        if before != after
         for edit in _edits(child, json_path(path, name), before, after)
     ]
     return inner or [Edit(path, _shown(schema, path, old), _shown(schema, path, new))]
 
 
 def _parts(schema: Schema, old: Any, new: Any) -> Iterator[tuple[str | int, Schema, Any, Any]]:
-    """Yield name, schema and both values of each part. A list of plain values that are shown has no parts."""
-    item, given = schema.item or _OPEN, [it for it in (old, new) if it is not None]
+    """Yield name, schema and both values of the parts that may differ. A list of shown texts is one value."""
+    item = schema.item or _OPEN
     if schema.type is Type.OBJECT:
         for name, child in schema.properties.items():
-            yield name, child, getattr(old, child.attribute, None), getattr(new, child.attribute, None)
-    elif all(isinstance(it, Mapping) for it in given):
+            before, after = getattr(old, child.attribute, None), getattr(new, child.attribute, None)
+            if before is not after:
+                yield name, child, before, after
+    elif isinstance(old, _MAPPING) and isinstance(new, _MAPPING):
         old, new = old or {}, new or {}
         for key in sorted({*old, *new}, key=str):
-            yield str(key), item, old.get(key), new.get(key)
-    elif item.type in (Type.OBJECT, Type.OPEN) and all(isinstance(it, list | tuple) for it in given):
+            if old.get(key) != new.get(key):
+                yield str(key), item, old.get(key), new.get(key)
+    elif isinstance(old, _LIST) and isinstance(new, _LIST) and item.type in (Type.OBJECT, Type.OPEN):
         old, new = list(old or ()), list(new or ())
         # Otherwise, one inserted entry would look like an edit of all later ones.
         while old and new and old[-1] == new[-1]:
