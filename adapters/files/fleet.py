@@ -56,18 +56,20 @@ def read_contents(paths: Sequence[str | Path], *, kustomize: bool = False) -> Co
         elif isinstance(text, Unread):
             contents.unread.append(text)
         else:
-            _add(contents, text)
+            _add(contents, text, is_alone=len(paths) == 1 and not text.in_folder)
     return contents
 
 
-def _add(contents: Contents, text: Text) -> None:
+def _add(contents: Contents, text: Text, *, is_alone: bool) -> None:
+    """Add the objects of a text. If it `is_alone` and empty, the commands report that as an error."""
     parts = [text.fault] if text.fault else list(_parts(text))
     values = [part[0] for part in parts if not isinstance(part, Problem)]
     if not any(map(is_meant_as_ours, values)):
         if Path(text.file).name in KUSTOMIZATIONS:
             contents.ignored_kustomizations.append(text.file)
             return
-        if not parts or (text.in_folder and _is_foreign(text, values, broken=len(values) < len(parts))):
+        is_foreign = text.in_folder and _is_foreign(text, values, broken=len(values) < len(parts))
+        if is_foreign or (not parts and not is_alone):
             contents.skipped_files.append(text.file)
             return
     for part in parts:

@@ -82,3 +82,8 @@ def test_k_builds_the_folder_or_shows_why_not(
 def test_k_without_the_programs_says_what_to_install(repo: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(repo))
     assert "neither kustomize nor kubectl" in run("simulate", "-k", repo).err
+
+
+def test_empty_file_among_the_paths_is_named(repo: Path, tmp_path_factory: pytest.TempPathFactory) -> None:
+    (empty := tmp_path_factory.mktemp("other") / "empty.yaml").touch()
+    assert str(empty) in run("lint", repo, empty).err

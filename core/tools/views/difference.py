@@ -1,7 +1,7 @@
 """Compare two fleets: the machines that would leave or join at once, and the hours gained and lost."""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Final
 
 import attrs
@@ -243,7 +243,7 @@ def _compare(old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: s
         joining={key: will_be[key].target.why for key in sorted(will_be_lent - lent)},
         added=tuple(sorted(after.keys() - before.keys())),
         removed=tuple(sorted(before.keys() - after.keys())),
-        warnings=unknown_answers(new),
+        warnings=unknown_answers(new, through=end - timedelta.resolution),
         hours_before=machine_hours(dict.fromkeys(before.values())),
         hours_after=machine_hours(dict.fromkeys(after.values())),
         shifts=tuple(shifts.values()),
