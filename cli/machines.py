@@ -101,12 +101,16 @@ async def change_chosen(
     change: Callable[["Gateway", MachineView, Mapping[str, Any]], Awaitable[MachineResult]],
     *,
     by_patch: bool = False,
+    afterwards: Callable[["Gateway"], Awaitable[None]] | None = None,
 ) -> list[MachineResult]:
-    """Connect, and call `change` with each chosen machine and its stored object."""
+    """Connect, and call `change` with each chosen machine and its stored object. Then call `afterwards`."""
     async with await cluster.connect(announce=True) as gateway:
         with progress(doing):
             fleet, stored = await chosen_machines(gateway, selection, by_patch=by_patch)
-            return await change_each(fleet, lambda one: change(gateway, one, stored[one.metadata.key]))
+            outcomes = await change_each(fleet, lambda one: change(gateway, one, stored[one.metadata.key]))
+        if afterwards is not None:
+            await afterwards(gateway)
+        return outcomes
 
 
 async def change_each(

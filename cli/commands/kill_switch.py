@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 import attrs
 import click
@@ -21,9 +21,13 @@ from fivespot.cli.machines import (
     worded,
 )
 from fivespot.cli.options.cluster import ClusterAccess
+from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.instants import present
 from fivespot.cli.options.selection import machines_argument
+from fivespot.cli.output import echo_remarks
+from fivespot.cli.views.words import name_ranges, warn_unchecked
 from fivespot.core.decision.observation import MachineView
+from fivespot.core.names import LEADER_LEASE
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.tools.appliers import needs_ownership, undo_warning
 from fivespot.core.tools.keeping_out import kill_switch_change, lasting_way_out, why_node_stays_open
@@ -33,12 +37,15 @@ from fivespot.core.tools.selection import Selection
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
 
+_BY_HAND: Final = "to close a Node by hand, see docs/runbook.md#fivespotlenthostoutofreach"
+
 
 @click.command("kill-switch")
 @machines_argument
 @click.option("--clear", is_flag=True, help="Turn the kill switch off. This needs no --yes.  [default: no]")
 @confirm_option
 @change_options
+@lease_options(LEADER_LEASE)
 def command(
     selection: Selection,
     everything: bool,
@@ -47,6 +54,8 @@ def command(
     dry_run: bool,
     output: str,
     cluster: ClusterAccess,
+    lease_name: str | None,
+    lease_namespace: str,
 ) -> None:
     """Give hosts back at once, without a drain, and keep them out until --clear.
 
@@ -59,12 +68,14 @@ def command(
     controller then deletes the pods without their grace period, and ignores PodDisruptionBudgets.
 
     The change outlasts Flux, unless the machine's manifest has killSwitch. The command then warns you.
+    It also warns if no controller leads, and exits with 1 if the controller cannot close a plain Node.
     """  # noqa: D301 - click keeps the lines after a backspace
     require_one_way(selection, everything=everything)
     many = len(selection.names) != 1
     unconfirmed = many and not (yes or clear or dry_run)
     dry_run |= unconfirmed
     change = kill_switch_change(on=not clear)
+    still_open: list[str] = []
 
     async def switch(gateway: "Gateway", machine: MachineView, stored: Mapping[str, Any]) -> MachineResult:
         from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
@@ -72,6 +83,8 @@ def command(
         if not dry_run:
             await patch_machine(gateway, machine, stored, change)
         key, state = machine.metadata.key, _off(machine) if clear else _on(machine)
+        if not clear and why_node_stays_open(machine):
+            still_open.append(key)
         changes = machine.intent.kill_switch != change.value or needs_ownership(stored, change)
         meanwhile = "" if clear else lasting_way_out(stored, "NAME" if many else key)
         return MachineResult(
@@ -81,12 +94,32 @@ def command(
             warning=undo_warning(stored, change, meanwhile),
         )
 
+    async def check_leader(gateway: "Gateway") -> None:
+        from fivespot.adapters.kube.doctor.obstacles import read_leader  # noqa: PLC0415 - not for --help
+
+        found = await read_leader(gateway, lease_namespace, lease_name)
+        echo_remarks(
+            warnings=(
+                f"{it.subject}: {it.message}. Start the controller; {_BY_HAND}" for it in found.no_leader
+            )
+        )
+        warn_unchecked(found.unchecked)
+
     outcomes = asyncio.run(
-        change_chosen(cluster, selection, "setting kill switches", switch, by_patch=not dry_run)
+        change_chosen(
+            cluster,
+            selection,
+            "setting kill switches",
+            switch,
+            by_patch=not dry_run,
+            afterwards=None if clear else check_leader,
+        )
     )
     report(outcomes, selection, output, dry_run=dry_run)
     if unconfirmed:
         exit_if_unconfirmed(outcomes)
+    if still_open and not dry_run:
+        raise click.ClickException(f"the Nodes of {name_ranges(still_open, 10)} may stay open; {_BY_HAND}")
     exit_if_failed(outcomes)
 
 
@@ -94,7 +127,7 @@ def _on(machine: MachineView) -> str:
     if why := why_node_stays_open(machine):
         return f"on, but the controller cannot close its Node: {why}"
     out = worded(machine, "out of the cluster", "closed")
-    return f"on: its pods end at once, and it stays {out} until --clear"
+    return f"on: the controller has to end its pods at once, and keep it {out} until --clear"
 
 
 def _off(machine: MachineView) -> str:

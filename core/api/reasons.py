@@ -321,7 +321,7 @@ CRD_OUTDATED: Final = _reason("CRDOutdated", _FAILURE,
     "install the CRDs of this version")
 KUBECONFIG_MISSING: Final = _reason("KubeconfigMissing", _FAILURE,
     "the Secret with the child cluster's kubeconfig, or its key, does not exist",
-    "create the Secret, or correct `spec.kubeconfigSecretRef`")
+    "create the Secret, or correct `spec.kubeconfigSecretRef`; with `spec.node`, that field cannot change")
 KUBECONFIG_REJECTED: Final = _reason("KubeconfigRejected", _FAILURE,
     "the child cluster's kubeconfig is refused; the message names the field",
     "correct the kubeconfig in the Secret")

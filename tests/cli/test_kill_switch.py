@@ -5,7 +5,7 @@ import json
 import pytest
 
 from fivespot.adapters.kube.client.fleet import MACHINES
-from fivespot.core.names import OVERRIDE, RECLAIM_RELEASE
+from fivespot.core.names import LEADER_LEASE, OVERRIDE, RECLAIM_RELEASE
 from fivespot.core.tools.views.apply_patch import with_last_applied
 from tests.cli.floors import HELD, Floors, on_floors
 from tests.cli.running import one_line
@@ -58,7 +58,19 @@ def test_node_out_of_reach_is_not_called_closed(floors: Floors) -> None:
         found = {"type": kind, "status": "False", "reason": reason, "message": "the cause"}
         status = {"conditions": [found | {"lastTransitionTime": "2026-03-02T06:30:00Z"}]}
         floors.add("tokyo", builders.scheduled_machine(name) | {"spec": spec}, status)
-        assert floors.run(f"kill-switch tokyo/{name}").out.endswith("cannot close its Node: the cause\n")
+        done = floors.run(f"kill-switch tokyo/{name}")
+        assert done.out.endswith("cannot close its Node: the cause\n")
+        assert (done.status, "by hand" in done.err, f"tokyo/{name}" in killed(floors)) == (1, True, True)
+
+
+@pytest.mark.quick(0)
+@on_floors
+def test_kill_switch_warns_if_no_controller_leads(floors: Floors) -> None:
+    line = "kill-switch tokyo/desk-1 --lease-namespace tokyo"
+    assert one_line(floors.run(line).err, "Warning", "no controller may be running")
+    lease = {"metadata": {"name": LEADER_LEASE}, "spec": {}}
+    floors.server.create("coordination.k8s.io/v1", "leases", lease, "tokyo")
+    assert one_line(floors.run(line).err, "Warning", "no controller is the leader", "by hand")
 
 
 @pytest.mark.quick(0)

@@ -31,7 +31,14 @@ async def read_obstacles(
     if not (machines := list(machines)):
         return Obstacles()
     pauses, unchecked = await read_pauses(gateway, machines)
+    found = await read_leader(gateway, lease_namespace, lease)
+    return Obstacles(pauses=pauses, no_leader=found.no_leader, unchecked=(*unchecked, *found.unchecked))
+
+
+async def read_leader(gateway: Gateway, lease_namespace: str, lease: str | None) -> Obstacles:
+    """Return whether no controller leads, or why that is unknown."""
     leaders: list[Diagnosis] = []
+    unchecked: list[Diagnosis] = []
     # A sandbox runs its controllers without a Lease.
     if not await sandbox_time(gateway):
         lease = lease or LEADER_LEASE
@@ -41,7 +48,7 @@ async def read_obstacles(
             unchecked += [] if leaders else [no_lease(name)]
         except ApiError as error:
             unchecked.append(_unknown(f"leader (Lease {name})", error))
-    return Obstacles(pauses=pauses, no_leader=missing_leader(leaders), unchecked=tuple(unchecked))
+    return Obstacles(no_leader=missing_leader(leaders), unchecked=tuple(unchecked))
 
 
 async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pauses, list[Diagnosis]]:
