@@ -12,7 +12,7 @@ spec:
       podFailurePolicy:
         rules:
         - action: Ignore
-          onPodConditions: [{type: DisruptionTarget}, {type: TerminatedByKueue}]
+          onPodConditions: [{type: DisruptionTarget, status: "True"}, {type: TerminatedByKueue, status: "True"}]
         - action: FailJob
           onExitCodes: {operator: NotIn, values: [137, 143, 255]}
       template:
