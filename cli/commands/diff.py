@@ -2,28 +2,21 @@
 
 import asyncio
 import contextlib
-import gc
 import sys
 import traceback
-from collections.abc import Iterator, Mapping
-from typing import TYPE_CHECKING, Final
+from collections.abc import Iterator
+from typing import Final
 
 import attrs
 import click
 
-from fivespot.adapters.files.collector import without_garbage_collection
 from fivespot.adapters.streams import drop_output
-from fivespot.cli.fleets import (
-    advice_last,
-    load_documents,
-    path_arguments,
-    require_no_problems,
-    require_sound,
-)
+from fivespot.cli.commands.diff_fleets import from_cluster, from_files, selected
+from fivespot.cli.fleets import advice_last, path_arguments
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import ZONE, follow_clock
+from fivespot.cli.options.instants import ZONE
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
 from fivespot.cli.options.time_range import range_options, time_range
@@ -32,40 +25,15 @@ from fivespot.cli.terminal import console, folded_text, progress, terminal_width
 from fivespot.cli.views.difference import as_json, as_markdown, as_text
 from fivespot.cli.views.words import warn_unchecked
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.decision.observation import NodeView
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import LEADER_LEASE
-from fivespot.core.text import listed
-from fivespot.core.tools.doctor.checks import warning
-from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Document, Fleet
 from fivespot.core.tools.selection import Selection
-from fivespot.core.tools.views.applying import applied, applied_pauses, in_namespace, namespaces_of
 from fivespot.core.tools.views.difference import Difference, compare, shared_hosts
-from fivespot.core.tools.views.edits import edited_fields, edited_specs
-from fivespot.core.tools.views.first_drain import new_nodes, with_first_drains
-from fivespot.core.tools.views.obstacles import Obstacles
+from fivespot.core.tools.views.first_drain import with_first_drains
 from fivespot.core.typed_time import TypedTime
-
-if TYPE_CHECKING:
-    from fivespot.adapters.kube.client.apply_preview import ApplyFlags, Preview
 
 _DIFFERS: Final = 1
 _FAILED: Final = 2
-
-
-@attrs.frozen
-class _Change:
-    """The fleet before and after. `others` has the machines of the namespaces that are not compared.
-
-    `nodes` has the plain Nodes of new machines; it is None if they were not read.
-    """
-
-    old: Fleet
-    new: Fleet
-    obstacles: Obstacles = attrs.field(factory=Obstacles)
-    others: Fleet = attrs.field(factory=Fleet)
-    guesses: tuple[str, ...] = ()
-    nodes: Mapping[str, NodeView] | None = None
 
 
 @click.command("diff")
@@ -134,7 +102,7 @@ def command(
     with _errors_above_one(), advice_last():
         with progress("comparing"):
             if old_paths:
-                change = _from_files(old_paths[0], new_path, selection, allowed)
+                change = from_files(old_paths[0], new_path, selection, allowed)
             else:
                 from fivespot.adapters.kube.client.apply_preview import ApplyFlags  # noqa: PLC0415 - not for two paths
 
@@ -143,9 +111,9 @@ def command(
                     server_side=server_side, field_manager=field_manager, force_conflicts=force_conflicts
                 )
                 change = asyncio.run(
-                    _from_cluster(cluster, new_path, selection, allowed, lease=lease, flags=flags)
+                    from_cluster(cluster, new_path, selection, allowed, lease=lease, flags=flags)
                 )
-            old, new = _selected(change.old, change.new, selection)
+            old, new = selected(change.old, change.new, selection)
             begin, until = time_range(start, end, new if new.machines else old, display_tz)
             found = with_first_drains(compare(old, new, begin, until, display_tz), old, new, change.nodes)
         no_leader = (f"{each.subject}: {each.message}" for each in change.obstacles.no_leader)
@@ -177,145 +145,6 @@ def _errors_above_one() -> Iterator[None]:
         else:
             traceback.print_exc()
         raise click.exceptions.Exit(_FAILED) from error
-
-
-def _documents(path: str) -> list[Document]:
-    documents, problems = load_documents([path])
-    require_no_problems(problems, "compared")
-    return documents
-
-
-def _placed(documents: list[Document], namespace: str) -> Iterator[Document]:
-    """Yield the documents with a namespace. Empty the list meanwhile: they take more memory than a fleet."""
-    documents.reverse()
-    while documents:
-        yield in_namespace(documents.pop(), namespace)
-
-
-def _sound(fleet: Fleet) -> Fleet:
-    """Refuse a fleet with problems. It may be empty: a change may add the first machine or drop the last."""
-    require_no_problems(fleet.problems, "compared")
-    return fleet
-
-
-@without_garbage_collection()
-def _from_files(old_path: str, new_path: str, selection: Selection, allowed: AllowedGroups) -> _Change:
-    namespace = selection.namespace or DEFAULT_NAMESPACE
-    old = _sound(Fleet.from_documents(_placed(_documents(old_path), namespace), allowed=allowed))
-    new = _sound(applied(_placed(_documents(new_path), namespace), old, prune=True, allowed=allowed))
-    if not old.machines and not new.machines:
-        # "No difference" would mislead a user who has edited a schedule.
-        message = (
-            f"no ScheduledMachine in {old_path} or {new_path}; name folders that also have the machines, "
-            "or leave out OLD to compare with the cluster"
-        )
-        raise click.ClickException(message)
-    # Both fleets live to the end. Searching them for garbage would take a tenth of the command's time.
-    gc.freeze()
-    click.get_current_context().call_on_close(gc.unfreeze)
-    return _Change(old, new)
-
-
-async def _from_cluster(
-    cluster: ClusterAccess,
-    path: str,
-    selection: Selection,
-    allowed: AllowedGroups,
-    *,
-    lease: tuple[str, str | None],
-    flags: "ApplyFlags",
-) -> _Change:
-    """Read the namespaces that the manifests have, so that the user needs no permission in others."""
-    from fivespot.adapters.kube.client.apply_preview import preview_apply  # noqa: PLC0415 - not for two paths
-    from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415
-    from fivespot.adapters.kube.client.fleet import read_fleet, read_other_machines, with_providers  # noqa: PLC0415
-    from fivespot.adapters.kube.doctor.obstacles import read_nodes, read_obstacles  # noqa: PLC0415
-
-    documents = _documents(path)
-    async with await cluster.connect() as gateway:
-        default = selection.namespace or gateway.namespace
-        named = namespaces_of((in_namespace(each, default) for each in documents), allowed)
-        if not named:
-            require_sound(Fleet.from_documents(documents, allowed=allowed), [path], "compared")
-        scopes = [selection.scope()] if selection.namespace or selection.all_namespaces else [*named]
-        whole = [Selection(namespace=each, all_namespaces=each is None) for each in scopes]
-        old = _sound(_joined(*[await read_fleet(gateway, each, allowed) for each in whole]))
-        edited = applied_pauses(in_namespace(each, default) for each in documents)
-        placed = (in_namespace(each, default) for each in documents)
-        preview = await preview_apply(gateway, placed, old, flags, scopes)
-        new = applied(
-            _placed(documents, default),
-            old,
-            prune=False,
-            allowed=allowed,
-            answers=preview.answers,
-            client_side=not flags.server_side,
-        )
-        require_no_problems(new.problems or preview.refused, "compared")
-        known = {each.key for each in new.providers}
-        if any(each.provider_key not in known for each in new.machines):
-            # It may be of a third-party kind that no stored machine uses.
-            read = _sound(await with_providers(gateway, new, scopes)).providers
-            unchanged = [each for each in read if each.key not in known]
-            old, new = (attrs.evolve(it, providers=(*it.providers, *unchanged)) for it in (old, new))
-        obstacles = await read_obstacles(gateway, new.machines, *lease)
-        nodes, unread = await read_nodes(gateway, new_nodes(old, new))
-        obstacles = attrs.evolve(obstacles, unchecked=(*obstacles.unchecked, *unread))
-        others = Fleet()
-        try:
-            if None not in scopes:
-                others = await read_other_machines(gateway, map(str, scopes), allowed)
-        except ApiError as error:
-            if {each.view.host for each in new.machines} - {each.view.host for each in old.machines}:
-                unknown = warning("hosts of other namespaces", f"could not be checked: {error}", "")
-                obstacles = attrs.evolve(obstacles, unchecked=(*obstacles.unchecked, unknown))
-        await follow_clock(gateway)
-    guesses = tuple(_guesses(preview, old, new, allowed))
-    new = new.with_pauses(obstacles.pauses).with_pauses(edited)
-    return _Change(old.with_pauses(obstacles.pauses), new, obstacles, others, guesses, nodes)
-
-
-def _guesses(preview: "Preview", old: Fleet, new: Fleet, allowed: AllowedGroups) -> Iterator[str]:
-    for why, labels in sorted(preview.guessed.items()):
-        yield f"the result for {listed(sorted(labels))} is a guess: {why}"
-    if preview.unrecorded:
-        replaced = applied(preview.unrecorded, old, prune=True, allowed=allowed)
-        if kept := edited_specs(edited_fields(new, replaced)):
-            yield (
-                f"kubectl apply keeps the fields that NEW leaves out of {listed(kept)}, because kubectl has "
-                "recorded no earlier apply; for Flux or another server-side apply, add --server-side"
-            )
-
-
-def _joined(*fleets: Fleet) -> Fleet:
-    return Fleet(
-        machines=tuple(each for fleet in fleets for each in fleet.machines),
-        providers=tuple(each for fleet in fleets for each in fleet.providers),
-        problems=tuple(each for fleet in fleets for each in fleet.problems),
-    )
-
-
-def _selected(old: Fleet, new: Fleet, selection: Selection) -> tuple[Fleet, Fleet]:
-    """Keep what the selection finds in either fleet, or a changed label would look like a removed machine."""
-    found = selection.of(_joined(old, new))
-    if not found.machines:
-        if selection.selector or selection.namespace:
-            raise click.ClickException(
-                "no ScheduledMachine matches, so nothing was compared; check -n and -l"
-            )
-        echo_remarks(warnings=["no ScheduledMachine was compared; check -n and -l"])
-    # A machine cannot join while another one has the host.
-    hosts = {it.host_key for it in found.machines if it.view.host}
-    sharing = (it for it in _joined(old, new).machines if it.host_key in hosts)
-    machines, providers = {it.key for it in (*found.machines, *sharing)}, {it.key for it in found.providers}
-    old, new = (
-        Fleet(
-            machines=tuple(each for each in fleet.machines if each.key in machines),
-            providers=tuple(each for each in fleet.providers if each.key in providers),
-        )
-        for fleet in (old, new)
-    )
-    return old, new
 
 
 def _print(found: Difference, output: str) -> None:
