@@ -30,6 +30,10 @@ def reachable(plane: ControlPlane, address: str) -> Iterator[None]:
 def _on_loopback(address: str) -> Iterator[None]:
     with IPRoute() as route:
         (loopback,) = route.link_lookup(ifname="lo")
+        if route.get_addr(index=loopback, address=address):
+            # A killed run has left the address.
+            yield
+            return
         route.addr("add", index=loopback, address=address, prefixlen=32)
         try:
             yield
