@@ -13,6 +13,7 @@ from fivespot.cli.terminal import progress
 from fivespot.core.text import counted, listed
 
 if TYPE_CHECKING:
+    from fivespot.adapters.files.paths import Text
     from fivespot.core.api.allowed import AllowedGroups
     from fivespot.core.tools.fleet import Document, Fleet, Problem
 
@@ -114,13 +115,17 @@ def _advise(text: str) -> None:
         echo_remarks([text])
 
 
-def load_documents(paths: Sequence[str]) -> tuple[list["Document"], list["Problem"]]:
+def load_documents(
+    paths: Sequence[str], seen: Callable[["Text"], None] | None = None
+) -> tuple[list["Document"], list["Problem"]]:
     """Return the objects of all kinds, and what cannot be read. Name skipped files on standard error."""
     from fivespot.adapters.files.fleet import read_contents  # noqa: PLC0415 - the YAML reader is only needed here
 
     ctx = click.get_current_context(silent=True)
     with progress("reading manifests"):
-        contents = read_contents(paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False))
+        contents = read_contents(
+            paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False), seen=seen
+        )
     echo_remarks(warnings=map(str, contents.unread))
     if files := contents.ignored_kustomizations:
         text = (

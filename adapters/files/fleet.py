@@ -1,6 +1,6 @@
 """Manifest files -> the objects in them -> a fleet."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -47,8 +47,13 @@ def load(
     )
 
 
-def read_contents(paths: Sequence[str | Path], *, kustomize: bool = False) -> Contents:
-    """Return the objects of files, folders and `-` in order, the read errors, and the skipped files."""
+def read_contents(
+    paths: Sequence[str | Path], *, kustomize: bool = False, seen: Callable[[Text], None] | None = None
+) -> Contents:
+    """Return the objects of files, folders and `-` in order, the read errors, and the skipped files.
+
+    `seen` is called with each text, because a pipe cannot be read a second time.
+    """
     contents = Contents()
     for text in read_files(paths, kustomize=kustomize):
         if isinstance(text, Problem):
@@ -57,6 +62,8 @@ def read_contents(paths: Sequence[str | Path], *, kustomize: bool = False) -> Co
             contents.unread.append(text)
         else:
             _add(contents, text, is_alone=len(paths) == 1 and not text.in_folder)
+            if seen is not None:
+                seen(text)
     return contents
 
 

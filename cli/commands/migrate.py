@@ -32,13 +32,14 @@ def command(paths: tuple[str, ...], output: str) -> None:
     from fivespot.core.tools.fleet import Fleet  # noqa: PLC0415
     from fivespot.core.tools.migration import loss_warning, migrate, without_credentials  # noqa: PLC0415
 
-    documents, problems = load_documents(paths)
+    texts: dict[str, bytes] = {}
+    documents, problems = load_documents(paths, lambda text: texts.update({text.file: text.content}))
     migrated = list(migrate(documents))
     require_sound(Fleet.from_documents(migrated, problems), paths, "migrated")
     converted = [without_credentials(document.body) for document in migrated]
     echo_manifests((body for body, _ in converted), output)
     notes = [note for _, note in converted if note]
-    if files := list(filter(has_comments, {document.origin.file for document in documents})):
+    if files := [file for file in {it.origin.file for it in documents} if has_comments(texts[file])]:
         notes.append(f"Note: the comments of {listed(files, 10)} are left out; copy those that you need")
     losses = filter(None, (loss_warning(document.body) for document in documents))
     echo_remarks(map(one_line, notes), warnings=map(one_line, losses))

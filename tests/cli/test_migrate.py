@@ -121,3 +121,4 @@ def test_file_that_loses_comments_is_named(tmp_path: Path) -> None:
     assert run("migrate", path).err == ""
     path.write_text(f"# ask the desk first\n{path.read_text()}")
     assert f"the comments of {path} are left out" in run("migrate", path).err
+    assert "the comments of <stdin> are left out" in process("migrate", "-", stdin=path.read_text()).err
