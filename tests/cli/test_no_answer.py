@@ -66,6 +66,24 @@ def test_schedules_that_answer_get_no_warning() -> None:
     assert _day(_fleet(nights("other"), *unused_cycle)).warnings == ()
 
 
+@pytest.mark.parametrize(
+    ("target", "wrong", "right", "cause"),
+    [
+        ("CompositeSpotSchedule/c0", CAUSES["cycle"][0][0]["spec"], _chain(1)[0]["spec"], "form a cycle"),
+        ("desk-1", {"schedule": {"name": "typo"}}, {"schedule": {"name": "c0"}}, "default/typo is missing"),
+    ],
+)
+def test_fault_between_two_edits_of_a_script_is_named(target, wrong, right, cause) -> None:
+    def warnings(*specs):
+        script = [{"at": f"{n}h", "edit": target, "spec": it} for n, it in enumerate(specs, 1)]
+        return _day(_fleet(*_chain(1)), script=script).warnings
+
+    (lasting,) = warnings(wrong)
+    assert cause in lasting
+    assert warnings(wrong, right, wrong, right) == (f"between two edits of the script, {lasting}",)
+    assert warnings(right, right) == ()
+
+
 def test_event_without_effect_is_named_only_in_the_script() -> None:
     """Released programs may assert that such a run has no warnings."""
     day = _day(_fleet(*_chain(1)), script={"at": START, "release": "desk-1"})

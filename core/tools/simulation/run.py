@@ -1,5 +1,6 @@
 """Simulate a fleet: one representative of each group, and from it the story of each machine."""
 
+from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Final
@@ -18,9 +19,10 @@ from fivespot.core.tools.simulation.history import Shift
 from fivespot.core.tools.simulation.place import Place
 from fivespot.core.tools.simulation.reclaim_times import ReclaimSeries
 from fivespot.core.tools.simulation.results import AnswerInterval, MachineStory, ProviderStory, Run
+from fivespot.core.tools.simulation.schedules import ProviderKey
 from fivespot.core.tools.simulation.script.events import ENDS, ScriptEvent, Verb
 from fivespot.core.tools.simulation.script.reading import read_script
-from fivespot.core.tools.simulation.unknown_answers import unknown_absences, unknown_answers
+from fivespot.core.tools.simulation.unknown_answers import passing_warnings, unknown_absences, unknown_answers
 from fivespot.core.tools.simulation.world import World
 
 MAX_LENGTH: Final = timedelta(days=3660)
@@ -99,6 +101,8 @@ def simulate(
         machines = tuple(Machine(view=places[it.key].fake.machine) for it in fleet.machines)
         providers = tuple(it.provider for it in world.providers.values())
         warnings += unknown_answers(Fleet(machines=machines, providers=providers), answered, through=last)
+        versions = {start: fleet.providers, **world.versions}
+        warnings += tuple(passing_warnings(versions, _followers(fleet, places), answered, warnings))
     stories = [
         MachineStory(
             namespace=member.machine.view.metadata.namespace,
@@ -133,6 +137,16 @@ def simulate(
         warnings=tuple(dict.fromkeys(warnings)),
         script=tuple(_with_effects(events, places, end)),
         fleet=fleet,
+    )
+
+
+def _followers(fleet: Fleet, places: Mapping[str, Place]) -> Counter[ProviderKey]:
+    """Count the machines that have followed each provider at some time."""
+    return Counter(
+        key
+        for machine in fleet.machines
+        for key in {machine.provider_key, *(to for _, to in places[machine.key].history.moves)}
+        if key is not None
     )
 
 

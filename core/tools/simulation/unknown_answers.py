@@ -1,7 +1,7 @@
 """Warn of what a simulation cannot foresee: the answers of some providers, the end of a pause, and owners."""
 
 from collections import Counter
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Final
 
@@ -12,7 +12,7 @@ from fivespot.core.provider.composite import Composite
 from fivespot.core.provider.manual import Manual
 from fivespot.core.provider.nesting import refusal_of
 from fivespot.core.text import counted, listed
-from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.fleet import Fleet, Provider
 from fivespot.core.tools.simulation.plain_nodes import awaits_absence
 from fivespot.core.tools.simulation.schedules import ProviderKey, Providers, SimulatedProvider
 
@@ -36,8 +36,40 @@ def provider_warnings(
 
     `through` is the last instant that needs an answer. In a fleet without machines, all providers are needed.
     """
-    providers = Providers(fleet.providers)
     counts = Counter(key for machine in fleet.machines if (key := machine.provider_key) is not None)
+    return _warnings(Providers(fleet.providers), counts, scripted, through)
+
+
+def passing_warnings(
+    versions: Mapping[datetime, Sequence[Provider]],
+    counts: Counter[ProviderKey],
+    scripted: Collection[ProviderKey],
+    known: Collection[str],
+) -> Iterator[str]:
+    """Yield a warning for each provider whose fault a script causes and ends again.
+
+    Args:
+        versions: all providers, at the start and after each edit of a composite.
+        counts: how many machines have followed each provider at some time.
+        scripted: the providers whose answers the script gives.
+        known: the warnings for the start and the end. Their providers get no second one.
+    """
+    named = {_subject(text) for text in known}
+    for at, providers in versions.items():
+        for text in _warnings(Providers(providers), counts, scripted, at):
+            if _subject(text) not in named:
+                named.add(_subject(text))
+                yield f"between two edits of the script, {text}"
+
+
+def _subject(warning: str) -> tuple[str, ...]:
+    """Return the kind and the name with which a warning begins."""
+    return tuple(warning.split()[:2])
+
+
+def _warnings(
+    providers: Providers, counts: Counter[ProviderKey], scripted: Collection[ProviderKey], through: datetime
+) -> Iterator[str]:
     roots, abstentions = set(counts or providers), _abstentions(providers)
     for key, composites in sorted(_needed(providers, roots).items()):
         label = f"{key[0]} {key[1]}/{key[2]}"

@@ -20,7 +20,7 @@ from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import later
 from fivespot.core.reconcile.hosts import Hosts
-from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.fleet import Fleet, Machine, Provider
 from fivespot.core.tools.simulation.agents import ALWAYS_AWAY
 from fivespot.core.tools.simulation.delays import NO_DELAYS, Delays
 from fivespot.core.tools.simulation.fake_cluster import cluster_from_status
@@ -43,6 +43,7 @@ class World:
 
     Attributes:
         on_settled: called at the end of an instant, for each reconciled machine that allows a checkpoint.
+        versions: all providers, after each instant at which a script has edited a composite.
     """
 
     start: datetime
@@ -53,6 +54,7 @@ class World:
     places: dict[str, Place]
     references: dict[ProviderKey, list[str]]
     on_settled: Callable[[Place, datetime], None] = lambda _place, _at: None
+    versions: dict[datetime, Sequence[Provider]] = attrs.field(factory=dict)
     _queue: list[tuple[datetime, int, str, Any, str]] = attrs.field(factory=list)
     _count: int = 0
     _views: dict[str, MachineView] = attrs.field(factory=dict)
@@ -209,6 +211,8 @@ class World:
             change_provider(self.providers[event.target], event)
             if event.verb is Verb.EDIT:
                 self.providers.link()
+                if self.providers[event.target].references:
+                    self.versions[self.now] = [it.provider for it in self.providers.values()]
             touched = self._advance_provider(event.target)
         else:
             place = self.places[event.machine]
