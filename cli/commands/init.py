@@ -199,6 +199,8 @@ def command(
 
     The command only reads the cluster, and leaves out what would replace a schedule or a
     machine there. A sheet also works without a cluster; then all objects are printed.
+    `> FILE` gets all objects, too, if the cluster has a machine of the sheet already.
+    Warnings then name what an apply of the file replaces.
 
     With --nodes, the hosts are plain Nodes, and need no Cluster API. Standard error names
     the pods that 5-Spot will evict, and the command by which the Nodes consent to be lent.

@@ -9,6 +9,7 @@ import attrs
 import click
 from click.core import ParameterSource
 
+from fivespot.adapters.streams import output_is_file
 from fivespot.cli.commands.init_options import require_agent
 from fivespot.cli.commands.init_pattern import Wish
 from fivespot.cli.fleets import require_no_problems
@@ -61,7 +62,9 @@ def print_rows(
     manifests, notes = _manifests(wish, sheet, label_columns, mapped)
     namespaces = [*dict.fromkeys(it["metadata"].get("namespace") for it in manifests)]
     read = _Reading(notes=[_REPLACES]) if wish.overwrite else _read(cluster, namespaces, wish.pattern)
-    found = sheet_addition(manifests, read.existing, read.namespace, may_rename=wish.may_rename)
+    found = sheet_addition(
+        manifests, read.existing, read.namespace, may_rename=wish.may_rename, to_file=output_is_file()
+    )
     heading, (schedule, *of_pattern) = counted(len(found.machines), "machine"), wish.notes
     with progress(f"writing {heading}"):
         # The reviewer of a generated file does not see standard error.

@@ -1,14 +1,16 @@
 """`5spot init SHEET | kubectl apply -f -` replaces nothing in a cluster, and works without one."""
 
 import json
+import os
 import socket
+import subprocess
 from pathlib import Path
 
 import pytest
 import yaml
 
 from tests.cli.floors import Floors, on_floors
-from tests.cli.running import Ended, one_line
+from tests.cli.running import FIVESPOT, Ended, one_line
 from tests.cli.test_init import init
 from tests.cli.test_init_existing import HOURS, names
 from tests.cli.test_init_nodes import printed
@@ -23,6 +25,45 @@ def beside(floors: Floors, sheet: str, *flags: str) -> Ended:
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("KUBECONFIG", str(floors.kubeconfig))
         return init(floors.kubeconfig.parent, sheet, *flags)
+
+
+def into_file(floors: Floors, sheet: str, *flags: str) -> Ended:
+    """Run the command as a process, with `> fleet.yaml`."""
+    path, env = floors.kubeconfig.with_name("fleet.yaml"), os.environ | {"KUBECONFIG": str(floors.kubeconfig)}
+    command = [*FIVESPOT, "init", "-", "--cluster", "night", *flags]
+    with path.open("w") as file:
+        done = subprocess.run(
+            command, input=sheet, stdout=file, stderr=subprocess.PIPE, env=env, text=True, check=False
+        )
+    return Ended(done.returncode, path.read_text(), done.stderr)
+
+
+@pytest.mark.quick(0)
+@on_floors
+def test_next_version_of_a_file_is_whole_and_names_what_it_replaces(floors: Floors) -> None:
+    folder, tokyo = floors.kubeconfig.parent, "--timezone=Asia/Tokyo"
+    for body in printed(init(folder, f"{SHEET}lab-3,192.0.2.203,java\n")):
+        floors.add("default", body)
+    assert "Warning" not in into_file(floors, SHEET).err
+    edited = SHEET.replace("201,java", "201,steam") + "renamed,192.0.2.203,java\n"
+    ended = into_file(floors, edited, tokyo)
+    assert (ended.status, ended.out) == (0, init(folder, edited, tokyo).out)
+    assert one_line(ended.err, "Warning: an apply replaces spec.killIfCommands", "default/lab-1")
+    assert one_line(ended.err, "Warning: an apply replaces spec.timezone", HOURS)
+    assert one_line(ended.err, "Warning: ", "also decides for ScheduledMachine default/lab-3;")
+    assert one_line(ended.err, "Warning: ", "another machine already", "default/lab-3")
+    assert "lab-2" not in ended.err
+
+
+@pytest.mark.quick(0)
+@on_floors
+def test_file_of_another_fleet_replaces_nothing(floors: Floors) -> None:
+    floors.add("default", nights(name=HOURS, timezone="America/New_York"))
+    floors.add("default", plain_desk("lab-1"))
+    assert names(into_file(floors, SHEET)) == ["lab-2"]
+    for body in printed(into_file(floors, SHEET, "--timezone=Asia/Tokyo")):
+        floors.add("default", body)
+    assert names(into_file(floors, SHEET, "--timezone=Asia/Tokyo"))[0] == f"{HOURS}-asia-tokyo"
 
 
 @on_floors

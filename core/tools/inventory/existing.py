@@ -25,6 +25,7 @@ from fivespot.core.names import CLAIMED_BY, CONSENT, MACHINE_KIND
 from fivespot.core.provider.composite import read_composite
 from fivespot.core.text import listed, one_line, warning
 from fivespot.core.tools.inventory.columns import HOST
+from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.views.apply_patch import last_applied
 
 Manifest: TypeAlias = Mapping[str, Any]
@@ -39,6 +40,8 @@ INCOMPLETE: Final = warning(
     "the output lacks objects, and Flux, Argo CD or `kubectl apply --prune` delete what a file lacks; "
     "--overwrite prints all objects, which then replace those of the cluster"
 )
+_WHOLE: Final = "the file has all objects of the sheet; preview its apply with `5spot diff FILE`"
+_RENAME: Final = "give your schedule another name, with --schedule NAME or in the file of --like"
 
 
 @attrs.frozen(kw_only=True)
@@ -103,6 +106,35 @@ def addition(wanted: Addition, nodes: Sequence[NodeView], existing: Existing) ->
     return Addition(providers=providers, machines=machines, follows_stored=bool(kept), notes=notes)
 
 
+def stored_machines(manifests: Sequence[Manifest], existing: Existing) -> list[Manifest]:
+    """Return the machines of the cluster that have the name and the host of one of the manifests."""
+    hosts = {_key(each): _host(each) for each in manifests if each["kind"] == MACHINE_KIND}
+    return [each for each in existing.here if hosts.get(_key(each)) == _host(each)]
+
+
+def replacement(wanted: Addition, existing: Existing) -> Addition:
+    """Return all wanted manifests, with warnings of what their apply does to the objects of the cluster."""
+    printed = {_key(each): each for each in (*wanted.providers, *wanted.machines)}
+    stored = {_key(each): each for each in existing.here}
+    edits = {key: listed(_edited(it, stored[key]), 5) for key, it in printed.items() if key in stored}
+    notes = [
+        f"an apply replaces {fields} of {listed([_label(stored[key]) for key in keys], _NAMED)}"
+        for fields, keys in grouped(edits, edits.__getitem__).items()
+        if fields
+    ]
+    others = [each for key, each in stored.items() if key not in printed]
+    for key in map(_key, wanted.providers):
+        users = [_label(each) for each in others if key in _references(each)]
+        if users and (key not in stored or edits[key]):
+            notes.append(
+                f"the new {' '.join(key)} also decides for {listed(users, _NAMED)}; to avoid that, {_RENAME}"
+            )
+    hosts = set(map(_host, wanted.machines))
+    if rivals := [_label(each) for each in (*others, *(existing.elsewhere or ())) if _host(each) in hosts]:
+        notes.append(f"hosts of the sheet have another machine already: {listed(rivals, _NAMED)}")
+    return attrs.evolve(wanted, notes=[*map(warning, notes), _WHOLE] if notes else [])
+
+
 def require_manifests(found: Addition) -> None:
     """Raise FivespotError, with the reasons, if all manifests are left out."""
     if not found.machines and not found.providers:
@@ -136,7 +168,7 @@ def _followed(provider: Manifest) -> str:
     spec = one_line(json.dumps(provider.get("spec") or {}, ensure_ascii=False).replace('"', ""), 300)
     return warning(
         f"the printed machines follow the cluster's {_label(provider)} instead: {spec}; "
-        "for other hours, give your schedule another name, with --schedule NAME or in the file of --like"
+        f"for other hours, {_RENAME}"
     )
 
 
@@ -176,10 +208,8 @@ def _require_not_awaited(
             )
 
 
-def _differs(manifest: Manifest, stored: Manifest) -> str:
-    """Return what `kubectl apply` would change in the stored object; empty if nothing."""
-    if stored["metadata"].get("deletionTimestamp"):
-        return f"{_label(stored)} is being deleted; run this command again when it is gone"
+def _edited(manifest: Manifest, stored: Manifest) -> list[str]:
+    """Return the fields that `kubectl apply` would change in the stored object."""
     new, old = _spec(manifest), _spec(stored)
     fields = [f"spec.{key}" for key in new.keys() | old.keys() if new.get(key) != old.get(key)]
     # An apply keeps the labels and annotations that no apply has set, such as an override.
@@ -188,8 +218,16 @@ def _differs(manifest: Manifest, stored: Manifest) -> str:
         applied = wanted.keys() | _texts(last_applied(stored), field).keys()
         if any(wanted.get(key) != has.get(key) for key in applied):
             fields.append(f"metadata.{field}")
-    if not fields:
+    return fields
+
+
+def _differs(manifest: Manifest, stored: Manifest) -> str:
+    """Return why the manifest cannot be applied over the stored object; empty if it changes nothing."""
+    if stored["metadata"].get("deletionTimestamp"):
+        return f"{_label(stored)} is being deleted; run this command again when it is gone"
+    if not (fields := _edited(manifest, stored)):
         return ""
+    new, old = _spec(manifest), _spec(stored)
     if stored["kind"] == MACHINE_KIND and "spec.node" in fields and "node" in new:
         return (
             f"{_label(stored)} exists for another host, so Node {new['node']['name']} gets no machine; "
