@@ -147,7 +147,7 @@ def event_file(
     ]
     valid = [one for one in found if not one.is_cancelled]
     lasting = [one for one in valid if one.event.start < one.event.end]
-    used = {source.labels.get(one.place) for one in found}
+    used = {one.place for one in found}
     read_by = " and ".join(f"{package} {version(package)}" for package in _PACKAGES)
     return EventFile(
         name=path.name,
@@ -157,7 +157,7 @@ def event_file(
         moments=_names(one for one in valid if one.is_moment),
         rounded=_names(one for one in lasting if one.is_rounded),
         free=_names(one for one in lasting if one.is_free),
-        unused=tuple(label for label in dict.fromkeys(source.labels.values()) if label not in used),
+        unused=tuple(dict.fromkeys(label for place, label in source.labels.items() if place not in used)),
         unread=unread,
         zone=zone,
         home=home,

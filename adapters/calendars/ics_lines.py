@@ -57,11 +57,14 @@ def prepared(body: bytes, begin: date, end: date) -> Prepared:
     wanted = {_identity(place, found) for place, found in events if _may_touch(found, begin, end)}
     moved = {found.get("UID") for _, found in events if "RANGE" in found}
     uses_zones = any(";TZID=" in line.upper() for line in lines if line.startswith(_TIMES))
+    labels, first_places = {}, dict[tuple[str, ...], str]()
     for place, found in events:
-        lines[place.start] += f"\r\n{PLACE}:{place.start}"
+        # An exact copy of an event loses nothing if it is left out.
+        first = first_places.setdefault(tuple(lines[place]), str(place.start))
+        labels[first] = _label(found)
+        lines[place.start] += f"\r\n{PLACE}:{first}"
         if _identity(place, found) not in wanted and found.get("UID") not in moved:
             lines[place] = [""] * (place.stop - place.start)
-    labels = {str(place.start): _label(found) for place, found in events}
     return Prepared("".join(f"{line}\r\n" for line in lines if line), labels, uses_zones)
 
 

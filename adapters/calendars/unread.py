@@ -1,12 +1,34 @@
 """The parts of an iCalendar file that the packages pass over, and that are no reason to refuse the file."""
 
+import difflib
+import functools
 from collections.abc import Iterator, Sequence
 from datetime import datetime
-from typing import Any
+from typing import Any, Final
 
 from fivespot.adapters.calendars.guesses import name_of
 from fivespot.adapters.calendars.mixed_types import has_other_times
 from fivespot.core.text import listed, one_line
+
+_TIMING: Final = (
+    "DTSTART",
+    "DTEND",
+    "DURATION",
+    "RRULE",
+    "RDATE",
+    "EXDATE",
+    "EXRULE",
+    "RECURRENCE-ID",
+    "STATUS",
+)
+
+
+@functools.lru_cache(maxsize=256)
+def _meant(name: str) -> str:
+    """Return the property that a name seems to misspell, if that one decides when an event is; else empty."""
+    if name in _TIMING or name.startswith("X-"):
+        return ""
+    return "".join(difflib.get_close_matches(name, _TIMING, n=1, cutoff=0.78))
 
 
 def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
@@ -24,6 +46,8 @@ def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
     for event in events:
         if broken := [why for name, why in event.errors if not name]:
             yield f"{name_of(event)}: a line is left out ({one_line(broken[0], 200)}); correct that line"
+        for name in filter(_meant, event):
+            yield f"{name_of(event)}: the line {one_line(name)} is left out; did you mean {_meant(name)}?"
         start = event["DTSTART"].dt
         has_exceptions = "EXDATE" in event or str(event.get("UID")) in changed
         # The packages find an occurrence by its local time and by its time in UTC, and confuse the two.

@@ -32,6 +32,8 @@ def test_each_change_of_an_event_is_named(tmp_path: Path, subtests: pytest.Subte
         (event("DTSTART:20270301T000000"), "Warning", "without a length are left out"),
         (event(HOUR, kind="VTODO"), "Warning", "only events are read: VTODO"),
         (event("DTSTART:20270301 DTEND=20270305"), "Warning", "a line is left out"),
+        (event("DTSTART:20270301 DTENT:20270305 DTSTAMP:20260101T000000Z"), "Warning", "did you mean DTEND?"),
+        (event(HOUR) + event("DTSTART:20270301 SEQUENCE:1"), "Note", "newer version: Audit"),
         (event(f"{HOUR} RRULE:FREQ=HOURLY;COUNT=5 EXDATE:20270301T120000"), "Warning", "may also remove"),
         (event("DTSTART:20200301"), "Note", "Audit (2020-03-01)"),
         (event("DTSTART:20280101"), "Note", "Audit (2028-01-01)"),
