@@ -11,12 +11,13 @@ import click
 from fivespot.cli.fleets import load_documents, require_sound
 from fivespot.core import zones
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.names import LAST_APPLIED, MACHINE_KIND
+from fivespot.core.names import MACHINE_KIND
 from fivespot.core.text import listed, warning
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.inventory.pattern import (
     FleetPattern,
     default_pattern,
+    dropped_annotations,
     pattern_in,
     with_value,
     without_state,
@@ -89,12 +90,14 @@ def file_pattern(path: str, allowed: AllowedGroups, *, for_nodes: bool) -> tuple
             )
         )
     first = next(body for body in bodies if body["kind"] == MACHINE_KIND)
-    copied = {LAST_APPLIED, *pattern.machine["metadata"].get("annotations", ())}
-    state += [
-        f"the annotation {key}" for key in first["metadata"].get("annotations") or () if key not in copied
-    ]
+    state += [f"the annotation {key}" for key in sorted(dropped_annotations(first))]
     if state:
         notes.append(warning(f"not copied, also not to {name} itself: {', '.join(state)}"))
+    others = (*pattern.others, *(it.body for it in fleet.providers))
+    if dropped := {key for body in others for key in dropped_annotations(body)}:
+        notes.append(
+            warning(f"not copied from the other objects of {path}: the annotations {listed(dropped, 20)}")
+        )
     if unshared := pattern.unshared:
         notes.append(
             warning(f"the machines of {path} differ in {listed(unshared, 20)}; the copies follow {name}")

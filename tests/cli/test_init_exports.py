@@ -103,6 +103,14 @@ def test_like_copies_only_what_all_hosts_share(tmp_path):
     assert labels(done) == [{"pool": "night", "floor": "2"}, {"pool": "night"}]
 
 
+def test_like_names_what_only_a_later_machine_has(tmp_path):
+    later = builders.scheduled_machine("b", enabled=False, reclaim={"onUnlock": True}, priority=50)
+    later = builders.changed(later, {"metadata.annotations.ticket": "12"})
+    said = init(tmp_path, PLAIN, "--like", written(tmp_path, builders.scheduled_machine("a"), later)).err
+    assert "differ in spec.enabled, spec.reclaim; the copies follow a" in said
+    assert "the annotations ticket" in said
+
+
 def test_like_names_a_floor_in_the_kubelets_arguments(tmp_path):
     fields = {"metadata.labels": {"floor": "1"}, "spec.bootstrapSpec.spec": {"args": ["--labels=floor=1"]}}
     pattern = written(tmp_path, builders.changed(builders.scheduled_machine(), fields))

@@ -210,7 +210,7 @@ def _require_not_awaited(
 
 def _edited(manifest: Manifest, stored: Manifest) -> list[str]:
     """Return the fields that `kubectl apply` would change in the stored object."""
-    new, old = _spec(manifest), _spec(stored)
+    new, old = full_spec(manifest), full_spec(stored)
     fields = [f"spec.{key}" for key in new.keys() | old.keys() if new.get(key) != old.get(key)]
     # An apply keeps the labels and annotations that no apply has set, such as an override.
     for field in ("labels", "annotations"):
@@ -227,7 +227,7 @@ def _differs(manifest: Manifest, stored: Manifest) -> str:
         return f"{_label(stored)} is being deleted; run this command again when it is gone"
     if not (fields := _edited(manifest, stored)):
         return ""
-    new, old = _spec(manifest), _spec(stored)
+    new, old = full_spec(manifest), full_spec(stored)
     if stored["kind"] == MACHINE_KIND and "spec.node" in fields and "node" in new:
         return (
             f"{_label(stored)} exists for another host, so Node {new['node']['name']} gets no machine; "
@@ -270,7 +270,7 @@ def _references(body: Manifest) -> Iterator[_Key]:
             return
 
 
-def _spec(body: Manifest) -> Manifest:
+def full_spec(body: Manifest) -> Manifest:
     """Return the spec in one spelling, whether or not a server has added its defaults."""
     kind, spec = kind_of(body["apiVersion"], body["kind"]), body.get("spec") or {}
     if kind is None:

@@ -10,10 +10,11 @@ from fivespot.core import zones
 from fivespot.core.api.kinds import COMPOSITE, SCHEDULED_MACHINE, TIME_BASED
 from fivespot.core.bodies import value_at
 from fivespot.core.errors import FivespotError
-from fivespot.core.names import CALENDAR, OVERRIDE_OF
+from fivespot.core.names import CALENDAR, LAST_APPLIED, OVERRIDE_OF
 from fivespot.core.provider.composite import read_composite
 from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Fleet
 from fivespot.core.tools.inventory.columns import COLUMNS, HOST
+from fivespot.core.tools.inventory.existing import full_spec
 from fivespot.core.tools.inventory.spelling import as_name
 
 _SCHEDULE: Final = "out-of-hours"
@@ -52,20 +53,17 @@ class FleetPattern:
     @property
     def unshared(self) -> list[str]:
         """The fields of the spec, but for the host, in which another machine of the file differs."""
-        paths = [("spec", key) for key in self.machine["spec"] if key not in ("infrastructureSpec", "node")]
-        host = tuple(HOST.split("."))
-        paths += [(*host, key) for key in value_at(self.machine, *host) or () if key != "address"]
-        return [
-            ".".join(path)
-            for path in paths
-            if any(not _contains(value_at(one, *path), value_at(self.machine, *path)) for one in self.others)
-        ]
+        own, *others = map(_settings, (self.machine, *self.others))
+        return sorted({path for one in others for path in own | one if own.get(path) != one.get(path)})
 
 
-def _contains(whole: Any, part: Any) -> bool:
-    if isinstance(whole, Mapping) and isinstance(part, Mapping):
-        return all(_contains(whole.get(key), value) for key, value in part.items())
-    return bool(whole == part)
+def _settings(machine: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the values of a machine's spec by their paths, without those that name its host."""
+    spec = full_spec(machine)
+    host = value_at(machine, *HOST.split(".")) or {}
+    return {f"spec.{key}": it for key, it in spec.items() if key not in ("infrastructureSpec", "node")} | {
+        f"{HOST}.{key}": it for key, it in host.items() if key not in ("address", "providerID")
+    }
 
 
 def default_pattern(cluster: str | None, timezone: str) -> FleetPattern:
@@ -208,6 +206,12 @@ def for_cluster(pattern: FleetPattern, cluster: str) -> FleetPattern:
     if cluster != pattern.machine["spec"]["clusterName"]:
         spec.pop("kubeconfigSecretRef", None)
     return attrs.evolve(pattern, machine={**pattern.machine, "spec": spec})
+
+
+def dropped_annotations(body: Mapping[str, Any]) -> set[str]:
+    """Return the keys of the annotations that a copy of an object lacks, but for kubectl's record."""
+    copied = _manifest(body)["metadata"].get("annotations", ())
+    return set(body["metadata"].get("annotations") or ()) - {LAST_APPLIED, *copied}
 
 
 def _manifest(body: Mapping[str, Any]) -> dict[str, Any]:
