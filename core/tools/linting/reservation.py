@@ -5,15 +5,20 @@ from typing import Final
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 
-_MEMORY: Final = re.compile(
+_RESERVED: Final = (
     r"(?:system|kube)-?[rR]eserved[^\w.]+(?:value[^\w.]+)?"
-    r"(?:(?:cpu|ephemeral-storage|pid)[^\w.]+[\w.]+[^\w.]+)*memory[^\w.]+[0.]*[1-9]"
+    r"(?:(?:cpu|memory|ephemeral-storage|pid)[^\w.]+[\w.]+[^\w.]+)*{}[^\w.]+[0.]*[1-9]"
 )
 
 
+def reserves(bootstrap: object, resource: str) -> bool:
+    """Return whether any field keeps a resource from the pods: as a flag of the kubelet, or in its file."""
+    return re.search(_RESERVED.format(resource), str(bootstrap).replace("\\n", " ")) is not None
+
+
 def reserves_memory(bootstrap: object) -> bool:
-    """Return whether any field keeps memory from the pods: as a flag of the kubelet, or in its file."""
-    return _MEMORY.search(str(bootstrap).replace("\\n", " ")) is not None
+    """Return whether any field keeps memory from the pods."""
+    return reserves(bootstrap, "memory")
 
 
 def load_advice(spec: ScheduledMachineSpec) -> str:

@@ -7,8 +7,11 @@ from typing import Final, NamedTuple
 from fivespot.core.agent.config.patterns import Pattern, read_entry
 from fivespot.core.api.cores import cores_in
 from fivespot.core.api.machine_spec import DrainTimeout, ReclaimPolicy, ScheduledMachineSpec
+from fivespot.core.decision.owner.next_window import LEAST_GAP
+from fivespot.core.names import AGENT_TAINT
 from fivespot.core.tools.fleet import Fleet
-from fivespot.core.tools.linting.reservation import reserves_memory
+from fivespot.core.tools.linting.reservation import reserves
+from fivespot.core.tools.linting.startup_taint import has_taint
 
 _NO_POLICY: Final = ReclaimPolicy()
 
@@ -23,13 +26,16 @@ class Loss(NamedTuple):
 def compare_protection(old: Fleet, new: Fleet) -> tuple[dict[str, tuple[Loss, ...]], bool]:
     """Return the losses of each machine, and whether a loss or a gain may change when a host is lent.
 
-    A new machine is compared with the one that had its host, so that a new name hides no loss.
+    A machine is compared with the one that had its host, so that a new name or address hides no loss.
     """
-    by_key = {it.key: it.view.spec for it in old.machines}
-    by_host = {it.view.host: it.view.spec for it in old.machines if it.view.host}
+    by_key = {it.key: it.view for it in old.machines}
+    by_host = {it.view.host: it.view for it in old.machines if it.view.host}
     losses, other_times = {}, False
     for machine in new.machines:
-        before, after = by_key.get(machine.key, by_host.get(machine.view.host)), machine.view.spec
+        former = by_key.get(machine.key)
+        if former is None or former.host != machine.view.host:
+            former = by_host.get(machine.view.host, former)
+        before, after = former.spec if former else None, machine.view.spec
         if before is None or after is None or before == after:
             continue
         longer = tuple(_longer_loans(before, after))
@@ -65,6 +71,9 @@ def _weaker_limits(old: ReclaimPolicy, new: ReclaimPolicy) -> Iterator[Loss]:
         yield Loss("spec.reclaim.rejoinAfter", f"a hold ends after only {new.rejoin_after.text}")
     if new.rejoin and not (old.rejoin or old.rejoin_after):
         yield Loss("spec.reclaim.rejoin", "a hold ends with the next window, without a release")
+    if new.rejoin and old.rejoin_after and old.rejoin_after.seconds > LEAST_GAP.total_seconds():
+        why = f"a hold ends with the next window, which may be sooner than {old.rejoin_after.text}"
+        yield Loss("spec.reclaim.rejoin", why)
 
 
 def _other_losses(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Iterator[Loss]:
@@ -73,14 +82,21 @@ def _other_losses(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Itera
         yield Loss("spec.reclaim.ownerFirst", "the owner's programs no longer come before the pods")
     if before.require_agent and not after.require_agent:
         yield Loss("spec.reclaim.requireAgent", "the Node takes pods even if no agent watches for the owner")
-    was, will_be = old.bootstrap_spec.spec, new.bootstrap_spec.spec
-    if was != will_be and not reserves_memory(will_be) and reserves_memory(was):
-        yield Loss("spec.bootstrapSpec.spec", "it no longer reserves memory for the owner")
+    if old.bootstrap_spec.spec != new.bootstrap_spec.spec:
+        yield from _kubelet_losses(old.bootstrap_spec.spec, new.bootstrap_spec.spec)
     whole, drain = new.graceful_shutdown_timeout, new.node_drain_timeout
     if whole.seconds > old.graceful_shutdown_timeout.seconds:
         yield Loss("spec.gracefulShutdownTimeout", f"the return of the host may take longer: {whole.text}")
     if min(drain.seconds, whole.seconds) > old.node_drain_timeout.seconds:
         yield Loss("spec.nodeDrainTimeout", "pods may stay longer after the end of a loan")
+
+
+def _kubelet_losses(old: object, new: object) -> Iterator[Loss]:
+    for resource in ("memory", "cpu", "ephemeral-storage"):
+        if reserves(old, resource) and not reserves(new, resource):
+            yield Loss("spec.bootstrapSpec.spec", f"it no longer reserves {resource} for the owner")
+    if has_taint(old, AGENT_TAINT) and not has_taint(new, AGENT_TAINT):
+        yield Loss("spec.bootstrapSpec.spec", "without the start-up taint, pods may start before the agent")
 
 
 @functools.lru_cache(maxsize=256)

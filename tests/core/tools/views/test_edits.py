@@ -147,10 +147,34 @@ def test_new_name_for_a_host_hides_no_loss() -> None:
     assert not compare_protection(*fleets(old, plain_desk("b", "other")))[0]
 
 
-def test_removed_reservation_is_a_loss() -> None:
-    reserved = changed(
-        scheduled_machine(), {"spec.bootstrapSpec.spec.args": ["--system-reserved=memory=8Gi"]}
+def test_swapped_hosts_hide_no_loss() -> None:
+    old, new = (
+        Fleet.from_documents([plain_desk("a", one, **programs("java")), plain_desk("b", other)])
+        for one, other in ("xy", "yx")
     )
-    old, new = fleets(reserved, scheduled_machine())
-    assert compare_protection(old, new)[0]
+    assert list(compare_protection(old, new)[0]) == ["default/b"]
+
+
+def test_next_window_may_come_before_a_long_hold_ends() -> None:
+    specs = reclaim(rejoinAfter="24h"), reclaim(rejoin="NextWindow")
+    (loss,) = compare_protection(*fleets(*(plain_desk("desk", **it) for it in specs)))[0]["default/desk"]
+    assert "sooner than 24h" in loss.why
+
+
+@pytest.mark.parametrize(
+    ("removed", "named"),
+    [
+        ("memory=8Gi,", "memory"),
+        ("cpu=1,", "cpu"),
+        (",ephemeral-storage=50Gi", "ephemeral-storage"),
+        ("--taints=5spot.finos.org/agent-not-ready:NoSchedule", "start-up taint"),
+    ],
+)
+def test_removed_setting_of_the_kubelet_is_a_loss(removed: str, named: str) -> None:
+    args = "--system-reserved=memory=8Gi,cpu=1,ephemeral-storage=50Gi"
+    args += " --taints=5spot.finos.org/agent-not-ready:NoSchedule"
+    specs = ({"spec.bootstrapSpec.spec.args": it.split()} for it in (args, args.replace(removed, "")))
+    old, new = fleets(*(changed(scheduled_machine(), it) for it in specs))
+    ((loss,),) = compare_protection(old, new)[0].values()
+    assert named in loss.why
     assert not compare_protection(new, old)[0]
