@@ -23,6 +23,8 @@ _KUSTOMIZE: Final = "fivespot.kustomize"
 """Key in `click.Context.meta`: `-k` was given."""
 _ADVICE: Final = "fivespot.advice"
 """Key in `click.Context.meta`: the lines that `advice_last` holds back."""
+_UNREAD: Final = "fivespot.unread"
+"""Key in `click.Context.meta`: the result of `reader_warnings`."""
 
 
 def kustomize_option(command: F) -> F:
@@ -126,32 +128,46 @@ def load_documents(
         contents = read_contents(
             paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False), seen=seen
         )
-    echo_remarks(warnings=map(str, contents.unread))
+    warnings = [*map(str, contents.unread)]
     if files := contents.ignored_kustomizations:
-        text = (
+        warnings.append(
             f"{listed(files)} {'is' if len(files) == 1 else 'are'} not applied, "
             "so a cluster may get other objects; use -k with the folder of the kustomization that you deploy"
         )
-        echo_remarks(warnings=[text])
+    echo_remarks(warnings=warnings)
+    if ctx is not None:
+        ctx.meta[_UNREAD] = (*reader_warnings(), *warnings)
     if files := contents.skipped_files:
         count = counted(len(files), "file that is no manifest", "files that are no manifests")
         _advise(f"skipped {count}: {listed(files)}")
     return contents.documents, contents.problems
 
 
-def load_fleet(paths: Sequence[str], allowed: "AllowedGroups | None" = None) -> "Fleet":
+def reader_warnings() -> tuple[str, ...]:
+    """Return the warnings that `load_documents` has printed during this command."""
+    return tuple(click.get_current_context().meta.get(_UNREAD, ()))
+
+
+def load_fleet(
+    paths: Sequence[str], allowed: "AllowedGroups | None" = None, scope: str | None = None
+) -> "Fleet":
     """Read manifests. Print on standard error how many objects of other kinds were skipped.
 
     Args:
         paths: files, folders, or `-` for standard input.
         allowed: the API groups whose kinds machines may use; None for the defaults.
+        scope: the namespace that the command will select. A warning names the objects without a namespace.
     """
     from fivespot.adapters.files.collector import without_garbage_collection  # noqa: PLC0415
     from fivespot.core.api.allowed import DEFAULT_GROUPS  # noqa: PLC0415 - not for --help
     from fivespot.core.tools.fleet import Fleet  # noqa: PLC0415 - likewise
+    from fivespot.core.tools.selection import unplaced_warnings  # noqa: PLC0415
 
     with progress("reading manifests"), without_garbage_collection():
-        fleet = Fleet.from_documents(*load_documents(paths), allowed or DEFAULT_GROUPS)
+        documents, problems = load_documents(paths)
+        fleet = Fleet.from_documents(documents, problems, allowed or DEFAULT_GROUPS)
+        echo_remarks(warnings=unplaced_warnings(documents, scope))
+        del documents  # or the next garbage collection would search them
     if fleet.skipped:
         counts = ", ".join(f"{count} {kind}" for kind, count in fleet.skipped.items())
         _advise(f"skipped objects of other kinds: {counts}")

@@ -12,7 +12,7 @@ import click
 
 from fivespot.adapters.streams import drop_output
 from fivespot.cli.commands.diff_fleets import from_cluster, from_files, selected
-from fivespot.cli.fleets import advice_last, path_arguments
+from fivespot.cli.fleets import advice_last, path_arguments, reader_warnings
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
@@ -119,7 +119,11 @@ def command(
         no_leader = (f"{each.subject}: {each.message}" for each in change.obstacles.no_leader)
         everywhere = (*change.others.machines, *change.new.machines)
         hosts = shared_hosts(everywhere, {each.key for each in new.machines})
-        found = attrs.evolve(found, warnings=(*no_leader, *hosts, *found.warnings), guesses=change.guesses)
+        # The reader of a pull request does not see standard error.
+        unread = reader_warnings() if output != "text" else ()
+        found = attrs.evolve(
+            found, warnings=(*unread, *no_leader, *hosts, *found.warnings), guesses=change.guesses
+        )
         warn_unchecked(change.obstacles.unchecked)
         if kinds := sorted({*change.old.skipped, *change.new.skipped}):
             echo_remarks([f"edits of these kinds are not listed: {', '.join(kinds)}"])
@@ -154,4 +158,8 @@ def _print(found: Difference, output: str) -> None:
         click.echo("\n".join(as_markdown(found)))
     else:
         width = terminal_width(sys.stdout)
-        console().print(*(folded_text(line, width) for line in as_text(found)), sep="\n", soft_wrap=True)
+        console().print(
+            *(folded_text(line, width) for line in as_text(found, warnings_first=bool(width))),
+            sep="\n",
+            soft_wrap=True,
+        )

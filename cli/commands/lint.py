@@ -58,7 +58,7 @@ def command(
     Exit status: 0 without errors, 1 with errors or if PATH has no object of 5-Spot.
     """
     with advice_last():
-        whole = load_fleet(paths, allowed)
+        whole = load_fleet(paths, allowed, selection.scope())
         fleet, namespace = selection.of(whole), selection.scope()
         require_something(
             fleet, [f"namespace {namespace} of {path}" for path in paths] if namespace else paths

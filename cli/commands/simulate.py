@@ -139,7 +139,7 @@ def command(
     # Refuse a wrong range before a large fleet is read, unless the range depends on the fleet.
     known = None if start.needs_zone or end.needs_zone else time_range(start, end, Fleet(), display_tz)
     with advice_last():
-        whole = load_fleet(paths, allowed)
+        whole = load_fleet(paths, allowed, selection.scope())
         require_sound(whole, paths, "simulated")
         fleet = _selected(whole, selection)
         echo_remarks(warnings=paused_machines(fleet))

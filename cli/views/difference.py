@@ -24,8 +24,13 @@ _MANY: Final = 10
 """The same in markdown. A comment on GitHub has at most 65,536 characters."""
 
 
-def as_text(found: Difference) -> Iterator[Text]:
-    """Yield the lines. Their number depends on the days and the edited fields, not on the machines."""
+def as_text(found: Difference, *, warnings_first: bool = False) -> Iterator[Text]:
+    """Yield the lines. Their number depends on the days and the edited fields, not on the machines.
+
+    `warnings_first` is for a terminal. A pipe gets the released order.
+    """
+    warnings = [Text(line, "yellow") for line in _warnings(found, _FEW, str)]
+    yield from warnings if warnings_first else ()
     for title, style, machines in _sections(found):
         yield Text(f"{title}:" if machines else f"{title}.", style)
         yield from (Text(f"  {names}: {why}") for names, why in _by_reason(machines, _FEW))
@@ -45,6 +50,7 @@ def as_text(found: Difference) -> Iterator[Text]:
             line.highlight_regex(r" -\S+", "red")
             yield line
     yield from map(Text, _remarks(found, _FEW, str))
+    yield from () if warnings_first else warnings
 
 
 def as_markdown(found: Difference) -> Iterator[str]:
@@ -64,7 +70,7 @@ def as_markdown(found: Difference) -> Iterator[str]:
             *(_row(day, _MANY) for day in found.days),
         ):
             yield f"| {' | '.join(cells)} |"
-    if remarks := [f"- {line}" for line in _remarks(found, _MANY, _code)]:
+    if remarks := [f"- {line}" for line in (*_remarks(found, _MANY, _code), *_warnings(found, _MANY, _code))]:
         yield from ("", *remarks)
 
 
@@ -200,6 +206,9 @@ def _remarks(found: Difference, limit: int, quoted: Quote) -> Iterator[str]:
     yield from field_lines(found, quoted)
     for keys, change in _by_reason(found.relabelled, max(limit, _LABELS)):
         yield f"Labels of {quoted(keys)}: {quoted(change)}"
+
+
+def _warnings(found: Difference, limit: int, quoted: Quote) -> Iterator[str]:
     yield from (
         f"Warning: {quoted(one_line(text))}" for text in (*found.guesses[:_MANY], *found.warnings[:limit])
     )

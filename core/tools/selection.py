@@ -1,10 +1,14 @@
 """Which machines a user means: name, namespace and labels. The rules are the same for files and clusters."""
 
+from collections.abc import Iterable, Iterator
+
 import attrs
 
+from fivespot.core.bodies import value_at
 from fivespot.core.errors import FivespotError
+from fivespot.core.names import MACHINE_GROUP
 from fivespot.core.text import listed
-from fivespot.core.tools.fleet import Fleet, Machine
+from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Document, Fleet, Machine, object_label
 from fivespot.core.tools.labels import parse_selector
 from fivespot.core.tools.simulation.schedules import Providers
 
@@ -59,6 +63,18 @@ class Selection:
         kept = {scope, *(key.partition("/")[0] for key in named)}
         providers = tuple(one for one in fleet.providers if scope is None or one.namespace in kept)
         return attrs.evolve(fleet, machines=machines, providers=providers)
+
+
+def unplaced_warnings(documents: Iterable[Document], scope: str | None) -> Iterator[str]:
+    """Warn of the objects that a namespace does not select, although `kubectl apply -n` puts them there."""
+    if scope in (None, DEFAULT_NAMESPACE):
+        return
+    ours = (it.body for it in documents if f"{MACHINE_GROUP}/" in str(it.body.get("apiVersion")))
+    if names := [object_label(it) for it in ours if not value_at(it, "metadata", "namespace")]:
+        yield (
+            f"-n {scope} does not select objects without a namespace: {listed(names, 10)}; "
+            "set their metadata.namespace, or leave out -n"
+        )
 
 
 def one_called(fleet: Fleet, name: str) -> Machine:

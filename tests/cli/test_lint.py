@@ -162,3 +162,12 @@ def test_schedule_without_timezone_gets_only_a_note(tmp_path: Path) -> None:
 def test_link_to_a_folder_is_named(tmp_path: Path) -> None:
     (tmp_path / "more").symlink_to(EXAMPLES)
     assert run("lint", tmp_path).err.startswith(f"Warning: {tmp_path}/more is not read")
+
+
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("command", ["lint", "simulate"])
+def test_namespace_flag_names_the_objects_without_one(tmp_path: Path, command: str) -> None:
+    metadata = {"name": "loose"}, {"name": "in", "namespace": "lab"}, {"name": "out", "namespace": "default"}
+    path = written(tmp_path, *(builders.scheduled_machine() | {"metadata": it} for it in metadata))
+    assert "without a namespace: ScheduledMachine loose;" in run(command, path, "-n", "lab").err
+    assert "without a namespace" not in run(command, path, "-n", "default").err

@@ -8,7 +8,7 @@ from pathlib import Path
 import attrs
 import pytest
 
-from fivespot.cli.views.difference import as_markdown
+from fivespot.cli.views.difference import as_markdown, as_text
 from fivespot.core.names import LAST_APPLIED
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.views.difference import compare
@@ -165,6 +165,23 @@ def test_new_schedules_and_other_kinds_are_named(tmp_path: Path) -> None:
     assert one_line(done.out, "Schedules removed", "default/a")
     assert one_line(done.out, "Schedules added", "default/b")
     assert (done.status, done.err) == (0, "edits of these kinds are not listed: Secret\n")
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("output", ["markdown", "json"])
+def test_report_names_what_was_not_read(tmp_path: Path, output: str) -> None:
+    old = written(tmp_path, *FLOOR)
+    written(tmp_path, {"resources": [old.name]}, name="kustomization.yaml")
+    assert "kustomization.yaml is not applied" in run("diff", old, tmp_path, "-o", output).out
+    assert "not applied" not in run("diff", old, old, "-o", output).out
+
+
+def test_warnings_are_first_on_a_terminal_and_last_in_a_pipe() -> None:
+    fleet = Fleet.from_documents(desks(1))
+    found = compare(fleet, fleet, EVENING, EVENING + timedelta(days=1), None)
+    *report, warning = map(str, as_text(found))
+    assert warning.startswith("Warning: ")
+    assert [*map(str, as_text(found, warnings_first=True))] == [warning, *report]
 
 
 @pytest.mark.quick(0)
