@@ -160,7 +160,7 @@ class Metrics:
             "events_dropped",
             "Events that were dropped: the queue was full, or they still waited 2 seconds after SIGTERM.",
         )
-        self._calendars: dict[str, Callable[[], Iterable[Sample]]] = {}
+        self._parts: dict[str, dict[str, State]] = {}
         self._queues: dict[str, Callable[[], int]] = {}
         self.watch_state(
             State("queue_depth", "Number of keys that wait for a worker.", ("queue",), self._depths),
@@ -204,16 +204,19 @@ class Metrics:
 
     def watch_calendars(self, kind: str, ends: Callable[[], Iterable[Sample]]) -> None:
         """Show when the calendars of a provider kind end. All kinds share one gauge."""
-        if not self._calendars:
+        text = "When the calendar of a schedule ends, in Unix seconds."
+        self.watch_part(
+            kind, State("calendar_end_timestamp_seconds", text, ("kind", "namespace", "name"), ends)
+        )
+
+    def watch_part(self, part: str, state: State) -> None:
+        """Add the samples of one part of the process to a gauge that several parts share."""
+        parts = self._parts.setdefault(state.name, {})
+        if not parts:
             self.watch_state(
-                State(
-                    "calendar_end_timestamp_seconds",
-                    "When the calendar of a schedule ends, in Unix seconds.",
-                    ("kind", "namespace", "name"),
-                    lambda: [sample for read in self._calendars.values() for sample in read()],
-                )
+                attrs.evolve(state, read=lambda: [it for one in parts.values() for it in one.read()])
             )
-        self._calendars[kind] = ends
+        parts[part] = state
 
     def info(self, name: str, text: str, labels: Mapping[str, str]) -> None:
         """Add the metric `<name>_info` with value 1. Its labels describe this process."""

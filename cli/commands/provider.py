@@ -20,7 +20,6 @@ from fivespot.core.text import is_one_word
 if TYPE_CHECKING:
     from fivespot.adapters.kube.control.provider.query_poller import RunQuery
     from fivespot.adapters.kube.runtime.manager import Election, Process
-    from fivespot.adapters.telemetry.metrics import Metrics
 
 _NAMES = tuple(entry.name for entry in PROVIDER_KINDS)
 _LEASE = "5spot-provider"
@@ -135,7 +134,7 @@ def run(
             else nullcontext()
         )
         async with client as prometheus:
-            await _publish(running, election, names, running.metrics, prometheus.run if prometheus else None)
+            await _publish(running, election, names, prometheus.run if prometheus else None)
 
     serve(drive, process, restart=restarts(on_lost_lease))
 
@@ -146,19 +145,15 @@ async def run_beside(controller: "Process", election: "Election") -> None:
     They compete for their usual Lease, so they never publish together with installed providers. A client is
     fenced by one Lease, so they need their own.
     """
-    from fivespot.adapters.telemetry.metrics import Metrics  # noqa: PLC0415 - only when it runs
-
     async with controller.gateway.second_client() as gateway:
-        # The metrics of an election, such as is_leader, exist once: those of the controller are served.
-        running = attrs.evolve(controller, gateway=gateway, metrics=Metrics())
-        await _publish(running, attrs.evolve(election, name=None), (), controller.metrics, None)
+        running = attrs.evolve(controller, gateway=gateway, is_main=False)
+        await _publish(running, attrs.evolve(election, name=None), (), None)
 
 
 async def _publish(
     running: "Process",
     election: "Election",
     names: Sequence[str],
-    metrics: "Metrics",
     run_query: "RunQuery | None",
 ) -> None:
     """Run the providers of these names, or all, while this process holds their Lease."""
@@ -170,7 +165,12 @@ async def _publish(
     chosen = [entry for entry in PROVIDER_KINDS if entry.name in (names or _NAMES)]
     controllers = [
         ProviderController(
-            running.gateway, SystemClock(), of, clock_trusted_from=BUILT, run_query=run_query, metrics=metrics
+            running.gateway,
+            SystemClock(),
+            of,
+            clock_trusted_from=BUILT,
+            run_query=run_query,
+            metrics=running.metrics,
         )
         for of in chosen
     ]

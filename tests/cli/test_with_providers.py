@@ -54,6 +54,8 @@ def test_providers_use_their_lease_and_end_with_ctrl_c(floors: Floors) -> None:
                 metrics = response.read().decode()
             assert "fivespot_time_based_active{" in metrics
             assert metrics.count("\nfivespot_is_leader 1") == 1
+            for component in ("controller", "provider"):
+                assert f'fivespot_component_leader{{component="{component}"}} 1' in metrics
             process.send_signal(signal.SIGINT)
             assert process.wait() == 0
         finally:

@@ -81,6 +81,7 @@ class Process:
         clock: of the election. It must advance while the machine is suspended.
         identity: in the Lease. It stays when the process restarts its controllers.
         controllers: those that `lead` runs.
+        is_main: False for a second component in the process. The metric `is_leader` is that of the first.
     """
 
     gateway: Gateway
@@ -89,6 +90,7 @@ class Process:
     clock: Clock = attrs.field(factory=BootClock)
     identity: str = attrs.field(factory=identity)
     controllers: list[Controller] = attrs.field(factory=list)
+    is_main: bool = True
 
 
 async def lead(
@@ -111,7 +113,7 @@ async def lead(
         ExceptionGroup: the errors of the controllers.
     """
     elector = _elector(process, election, default_name) if election.enabled else None
-    _describe(process.metrics, process.identity, component, elector)
+    _describe(process, component, elector)
     process.controllers += controllers
     won, elected = _election_steps(process, election, default_name, elector)
     work = asyncio.ensure_future(_run_all(controllers, won))
@@ -139,23 +141,18 @@ async def lead(
             await elector.release()
 
 
-def _describe(metrics: Metrics, who: str, component: str, elector: Elector | None) -> None:
+def _describe(process: Process, component: str, elector: Elector | None) -> None:
     """Add the metrics that every controller process has: version, tzdata and leadership."""
 
     def leads(*labels: str) -> list[Sample]:
         return [Sample(labels, elector is None or elector.leads())]
 
-    metrics.info("controller", "This process.", {"version": VERSION, "instance_id": who})
-    metrics.info("tzdata", "The time zone data in use.", {"version": tzdata_version()})
-    metrics.watch_state(
-        State("is_leader", "1 if this process leads.", (), leads),
-        State(
-            "component_leader",
-            "1 if this process leads its component.",
-            ("component",),
-            lambda: leads(component),
-        ),
-    )
+    text, metrics = "1 if this process leads its component.", process.metrics
+    metrics.watch_part(component, State("component_leader", text, ("component",), lambda: leads(component)))
+    if process.is_main:
+        metrics.info("controller", "This process.", {"version": VERSION, "instance_id": process.identity})
+        metrics.info("tzdata", "The time zone data in use.", {"version": tzdata_version()})
+        metrics.watch_state(State("is_leader", "1 if this process leads.", (), leads))
 
 
 def _elector(process: Process, election: Election, default_name: str) -> Elector:
