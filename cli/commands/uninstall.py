@@ -251,6 +251,7 @@ async def _wait_for_nodes(
     if not machines:
         return
     click.echo(f"Waiting for the controller to close {counted(len(machines), 'Node')}; {_START}", err=True)
+    click.echo(f"To see what a drain waits for: 5spot explain {name_of(machines[0])}", err=True)
     with progress("draining Nodes"):
         left = await _remaining(gateway, resource, namespace, machines, patience.total_seconds())
     if left:

@@ -15,7 +15,7 @@ PRINT_ROLES: Final = "5spot doctor --print-roles | kubectl apply -f -"
 """The command that grants the Secrets with kubeconfigs."""
 LEND_NODES: Final = (
     "kubectl apply -k deploy/own-cluster, or install with the chart's lendNodes=true or "
-    "`5spot manifests --lend-nodes`; in a terminal, run the controller as an administrator"
+    "`5spot manifests --lend-nodes --image IMAGE`; in a terminal, run the controller as an administrator"
 )
 """How to grant the rights in the controller's own cluster."""
 PAUSED_ITSELF: Final = f"the annotation {PAUSED} on this object"
