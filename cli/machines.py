@@ -27,6 +27,8 @@ from fivespot.core.tools.selection import Selection
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
 
+BY_HAND: Final = "to give a host back by hand, see docs/runbook.md#fivespotlenthostoutofreach"
+
 confirm_option: Final = click.option(
     "--yes",
     "-y",

@@ -9,10 +9,9 @@ import attrs
 
 from fivespot.adapters.telemetry.metrics import Sample, State
 from fivespot.core.api import reasons
-from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
 from fivespot.core.api.reasons import Severity
-from fivespot.core.decision.lending import is_lent, is_switched_off
+from fivespot.core.decision.lending import is_lent, is_switched_off, lost_access
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.phase import Phase
@@ -160,10 +159,7 @@ def _is_ready(status: ScheduledMachineStatus) -> bool:
 
 
 def _is_out_of_reach(status: ScheduledMachineStatus) -> bool:
-    reachable = condition(status.conditions, reasons.CHILD_CLUSTER_REACHABLE)
-    ready = condition(status.conditions, reasons.READY)
-    forbidden = ready is not None and ready.reason in (reasons.NO_CONSENT, reasons.NODE_REFUSED)
-    return is_lent(status) and (forbidden or (reachable is not None and reachable.status != "True"))
+    return lost_access(status) is not None
 
 
 def _is_held(machine: MachineView) -> bool:

@@ -2,12 +2,13 @@
 
 import asyncio
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any
 
 import attrs
 import click
 
 from fivespot.cli.machines import (
+    BY_HAND,
     MachineResult,
     change_chosen,
     change_options,
@@ -36,8 +37,6 @@ from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
-
-_BY_HAND: Final = "to close a Node by hand, see docs/runbook.md#fivespotlenthostoutofreach"
 
 
 @click.command("kill-switch")
@@ -100,7 +99,7 @@ def command(
         found = await read_leader(gateway, lease_namespace, lease_name)
         echo_remarks(
             warnings=(
-                f"{it.subject}: {it.message}. Start the controller; {_BY_HAND}" for it in found.no_leader
+                f"{it.subject}: {it.message}. Start the controller; {BY_HAND}" for it in found.no_leader
             )
         )
         warn_unchecked(found.unchecked)
@@ -119,7 +118,7 @@ def command(
     if unconfirmed:
         exit_if_unconfirmed(outcomes)
     if still_open and not dry_run:
-        raise click.ClickException(f"the Nodes of {name_ranges(still_open, 10)} may stay open; {_BY_HAND}")
+        raise click.ClickException(f"the Nodes of {name_ranges(still_open, 10)} may stay open; {BY_HAND}")
     exit_if_failed(outcomes)
 
 

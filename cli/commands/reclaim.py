@@ -10,6 +10,7 @@ import attrs
 import click
 
 from fivespot.cli.machines import (
+    BY_HAND,
     MachineResult,
     change_chosen,
     change_each,
@@ -47,6 +48,7 @@ from fivespot.core.protocol.marks import node_patch
 from fivespot.core.text import listed, one_line
 from fivespot.core.tools.appliers import annotation_change, undo_warning
 from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.keeping_out import why_out_of_reach
 from fivespot.core.tools.machine_changes import (
     current_override,
     has_pods_while_closed,
@@ -106,7 +108,8 @@ def request(
       5spot reclaim request -l row=3 --yes --child-context floor-2
 
     The controller deletes the pods without their grace period, and ignores PodDisruptionBudgets. The machine
-    stays out until it is released.
+    stays out until it is released. If the controller has reported that it cannot reach the Node, the request
+    waits there, and the exit status is 1.
 
     With spec.node, the Node stays in its cluster and is closed. It needs --child-context only with a
     kubeconfigSecretRef. On a Node that is closed already, a request only ends the pods that have arrived.
@@ -169,6 +172,11 @@ async def _request(
                 else "name the cluster that the machine has joined with --child-context or --child-kubeconfig"
             )
             raise FivespotError(f"this cluster does not have the Node {name} of {key}; {remedy}") from error
+    if why := why_out_of_reach(machine):
+        raise FivespotError(
+            f"the request for {key} {'would wait' if dry_run else 'waits'} on the Node {name}, "
+            f"which the controller cannot reach: {why}; {BY_HAND}"
+        )
     leave = worded(machine, "leave its cluster", "close its Node")
     if has_pods_while_closed(machine):
         leave = "end the pods on its closed Node that are not terminating yet, without a hold"

@@ -10,6 +10,8 @@
 The last is a property of the context, because it needs the target.
 """
 
+from fivespot.core.api import reasons
+from fivespot.core.api.common import Condition, condition
 from fivespot.core.api.machine_status import Decider, Manner, ScheduledMachineStatus
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.reclaim import request as reclaims
@@ -19,6 +21,17 @@ from fivespot.core.names import FINALIZER
 def is_lent(status: ScheduledMachineStatus) -> bool:
     """Whether status records that the host is lent: it has a Machine, or its plain Node is not drained."""
     return status.machine_ref is not None or status.lent_since is not None
+
+
+def lost_access(status: ScheduledMachineStatus) -> Condition | None:
+    """Return the condition which says that the Node of a lent host is out of the controller's reach."""
+    if not is_lent(status):
+        return None
+    ready = condition(status.conditions, reasons.READY)
+    if ready is not None and ready.reason in (reasons.NO_CONSENT, reasons.NODE_REFUSED):
+        return ready
+    reachable = condition(status.conditions, reasons.CHILD_CLUSTER_REACHABLE)
+    return reachable if reachable is not None and reachable.status != "True" else None
 
 
 def decided_by_override(status: ScheduledMachineStatus) -> bool:

@@ -5,10 +5,12 @@ from typing import Any
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
+from fivespot.core.decision.lending import lost_access
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.plain_node.consent import LEFT_ALONE
 from fivespot.core.decision.want.override import Override
 from fivespot.core.names import KILL_SWITCH_FIELD_MANAGER, OVERRIDE, OVERRIDE_FIELD_MANAGER
+from fivespot.core.reconcile.access import KEPT
 from fivespot.core.tools.appliers import FieldChange, annotation_change, undone_by
 
 
@@ -33,12 +35,13 @@ def lasting_way_out(machine: Mapping[str, Any], name: str) -> str:
 
 def why_node_stays_open(machine: MachineView) -> str:
     """Return why the controller cannot close a plain Node, by the status; empty if it names no cause."""
-    ready, reachable = (
-        condition(machine.status.conditions, each)
-        for each in (reasons.READY, reasons.CHILD_CLUSTER_REACHABLE)
-    )
+    ready = condition(machine.status.conditions, reasons.READY)
     if not machine.intent.node_name:
         return ""
-    if ready is not None and ready.reason in LEFT_ALONE:
-        return ready.message
-    return reachable.message if reachable is not None and reachable.status == "False" else ""
+    return ready.message if ready is not None and ready.reason in LEFT_ALONE else why_out_of_reach(machine)
+
+
+def why_out_of_reach(machine: MachineView) -> str:
+    """Return why the controller cannot act on a lent host's Node, or "". A kept connection still works."""
+    lost = lost_access(machine.status)
+    return lost.message if lost is not None and KEPT not in lost.message else ""

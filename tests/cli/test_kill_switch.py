@@ -1,15 +1,18 @@
 """`5spot kill-switch`, and the warning that it shares with `override` and `reclaim release`."""
 
 import json
+import subprocess
 
 import pytest
 
 from fivespot.adapters.kube.client.fleet import MACHINES
-from fivespot.core.names import LEADER_LEASE, OVERRIDE, RECLAIM_RELEASE
+from fivespot.core.names import LEADER_LEASE, OVERRIDE, RECLAIM_REASON, RECLAIM_RELEASE
 from fivespot.core.tools.views.apply_patch import with_last_applied
 from tests.cli.floors import HELD, Floors, on_floors
-from tests.cli.running import one_line
+from tests.cli.running import FIVESPOT, one_line
+from tests.cli.test_plain_nodes import add_desk
 from tests.support import builders
+from tests.support.controlplane.waiting import wait_until
 
 
 def killed(floors: Floors) -> set[str]:
@@ -48,19 +51,29 @@ def test_clear_names_what_still_keeps_the_host_out(floors: Floors) -> None:
 
 
 @pytest.mark.quick(0)
-@on_floors
-def test_node_out_of_reach_is_not_called_closed(floors: Floors) -> None:
-    for name, kind, reason in (
-        ("a", "Ready", "NoConsent"),
-        ("b", "ChildClusterReachable", "KubeconfigMissing"),
-    ):
-        spec = {"node": {"name": name}, "schedule": builders.reference()}
-        found = {"type": kind, "status": "False", "reason": reason, "message": "the cause"}
-        status = {"conditions": [found | {"lastTransitionTime": "2026-03-02T06:30:00Z"}]}
-        floors.add("tokyo", builders.scheduled_machine(name) | {"spec": spec}, status)
-        done = floors.run(f"kill-switch tokyo/{name}")
-        assert done.out.endswith("cannot close its Node: the cause\n")
-        assert (done.status, "by hand" in done.err, f"tokyo/{name}" in killed(floors)) == (1, True, True)
+@pytest.mark.parametrize("reason", ["NoConsent", "PermissionDenied"])
+def test_node_out_of_reach_is_not_called_closed(tmp_path, reason: str) -> None:
+    @on_floors
+    def story(floors: Floors) -> None:
+        is_denied = reason == "PermissionDenied"
+        add_desk(floors, "pc", consent="default" if is_denied else "lab")
+        floors.server.authorizer = lambda _, asked: not (is_denied and asked.resource == "nodes")
+        line = [*FIVESPOT, "controller", "run", "--no-leader-elect", "--kubeconfig", floors.kubeconfig]
+        stored, key = floors.server.world.store, (f"{MACHINES.plural}.{MACHINES.group}", ("default", "pc"))
+        with subprocess.Popen(line) as process:
+            try:
+                wait_until(lambda: reason in str(stored.get(*key)), seconds=90, what=reason)
+            finally:
+                process.kill()
+        floors.server.authorizer = None
+        asked = floors.run("reclaim request pc")
+        assert (asked.status, asked.out, "cannot" in asked.err) == (1, "", True)
+        assert bool(floors.annotated(RECLAIM_REASON, "nodes")) is is_denied
+        done = floors.run("kill-switch pc")
+        assert "cannot close its Node: " in done.out
+        assert (done.status, "by hand" in done.err, "default/pc" in killed(floors)) == (1, True, True)
+
+    story(tmp_path)
 
 
 @pytest.mark.quick(0)
