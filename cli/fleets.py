@@ -161,12 +161,12 @@ def load_fleet(
     from fivespot.adapters.files.collector import without_garbage_collection  # noqa: PLC0415
     from fivespot.core.api.allowed import DEFAULT_GROUPS  # noqa: PLC0415 - not for --help
     from fivespot.core.tools.fleet import Fleet  # noqa: PLC0415 - likewise
-    from fivespot.core.tools.selection import unplaced_warnings  # noqa: PLC0415
+    from fivespot.core.tools.selection import missing_namespace_warnings  # noqa: PLC0415
 
     with progress("reading manifests"), without_garbage_collection():
         documents, problems = load_documents(paths)
         fleet = Fleet.from_documents(documents, problems, allowed or DEFAULT_GROUPS)
-        echo_remarks(warnings=unplaced_warnings(documents, scope))
+        echo_remarks(warnings=missing_namespace_warnings(documents, scope))
         del documents  # or the next garbage collection would search them
     if fleet.skipped:
         counts = ", ".join(f"{count} {kind}" for kind, count in fleet.skipped.items())

@@ -59,7 +59,7 @@ def prepared(body: bytes, begin: date, end: date) -> Prepared:
     uses_zones = any(";TZID=" in line.upper() for line in lines if line.startswith(_TIMES))
     labels, first_places = {}, dict[tuple[str, ...], str]()
     for place, found in events:
-        # An exact copy of an event loses nothing if it is left out.
+        # Exact copies of an event share one place, so that none of them is reported as left out.
         first = first_places.setdefault(tuple(lines[place]), str(place.start))
         labels[first] = _label(found)
         lines[place.start] += f"\r\n{PLACE}:{first}"

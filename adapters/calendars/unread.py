@@ -24,7 +24,7 @@ _TIMING: Final = (
 
 
 @functools.lru_cache(maxsize=256)
-def _meant(name: str) -> str:
+def _intended_property(name: str) -> str:
     """Return the property that a name seems to misspell, if that one decides when an event is; else empty."""
     if name in _TIMING or name.startswith("X-"):
         return ""
@@ -46,8 +46,9 @@ def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
     for event in events:
         if broken := [why for name, why in event.errors if not name]:
             yield f"{name_of(event)}: a line is left out ({one_line(broken[0], 200)}); correct that line"
-        for name in filter(_meant, event):
-            yield f"{name_of(event)}: the line {one_line(name)} is left out; did you mean {_meant(name)}?"
+        for name in event:
+            if intended := _intended_property(name):
+                yield f"{name_of(event)}: the line {one_line(name)} is left out; did you mean {intended}?"
         start = event["DTSTART"].dt
         has_exceptions = "EXDATE" in event or str(event.get("UID")) in changed
         # The packages find an occurrence by its local time and by its time in UTC, and confuse the two.

@@ -68,7 +68,7 @@ def from_files(old_path: str, new_path: str, selection: Selection, allowed: Allo
     old = _sound(Fleet.from_documents(_placed(_documents(old_path), namespace), allowed=allowed))
     new = _sound(applied(_placed(_documents(new_path), namespace), old, prune=True, allowed=allowed))
     if not old.machines and not new.machines:
-        # "No difference" would mislead a user who has edited a schedule.
+        # Without machines, the report would show no changed hours, even after an edit of a schedule.
         message = (
             f"no ScheduledMachine in {old_path} or {new_path}; name folders that also have the machines, "
             "or leave out OLD to compare with the cluster"

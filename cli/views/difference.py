@@ -27,10 +27,11 @@ _MANY: Final = 10
 def as_text(found: Difference, *, warnings_first: bool = False) -> Iterator[Text]:
     """Yield the lines. Their number depends on the days and the edited fields, not on the machines.
 
-    `warnings_first` is for a terminal. A pipe gets the released order.
+    `warnings_first` is for a terminal. In a pipe, warnings come last, where scripts expect them.
     """
     warnings = [Text(line, "yellow") for line in _warnings(found, _FEW, str)]
-    yield from warnings if warnings_first else ()
+    if warnings_first:
+        yield from warnings
     for title, style, machines in _sections(found):
         yield Text(f"{title}:" if machines else f"{title}.", style)
         yield from (Text(f"  {names}: {why}") for names, why in _by_reason(machines, _FEW))
@@ -50,7 +51,8 @@ def as_text(found: Difference, *, warnings_first: bool = False) -> Iterator[Text
             line.highlight_regex(r" -\S+", "red")
             yield line
     yield from map(Text, _remarks(found, _FEW, str))
-    yield from () if warnings_first else warnings
+    if not warnings_first:
+        yield from warnings
 
 
 def as_markdown(found: Difference) -> Iterator[str]:

@@ -42,6 +42,9 @@ def why_node_stays_open(machine: MachineView) -> str:
 
 
 def why_out_of_reach(machine: MachineView) -> str:
-    """Return why the controller cannot act on a lent host's Node, or "". A kept connection still works."""
+    """Return why the controller cannot act on a lent host's Node; empty if the status names no cause.
+
+    A lost kubeconfig is no cause while the controller keeps its connection to the cluster.
+    """
     lost = lost_access(machine.status)
     return lost.message if lost is not None and KEPT not in lost.message else ""

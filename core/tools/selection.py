@@ -65,7 +65,7 @@ class Selection:
         return attrs.evolve(fleet, machines=machines, providers=providers)
 
 
-def unplaced_warnings(documents: Iterable[Document], scope: str | None) -> Iterator[str]:
+def missing_namespace_warnings(documents: Iterable[Document], scope: str | None) -> Iterator[str]:
     """Warn of the objects that a namespace does not select, although `kubectl apply -n` puts them there."""
     if scope in (None, DEFAULT_NAMESPACE):
         return

@@ -22,7 +22,11 @@ from fivespot.core.tools.simulation.results import AnswerInterval, MachineStory,
 from fivespot.core.tools.simulation.schedules import ProviderKey
 from fivespot.core.tools.simulation.script.events import ENDS, ScriptEvent, Verb
 from fivespot.core.tools.simulation.script.reading import read_script
-from fivespot.core.tools.simulation.unknown_answers import passing_warnings, unknown_absences, unknown_answers
+from fivespot.core.tools.simulation.unknown_answers import (
+    unknown_absences,
+    unknown_answers,
+    warnings_between_edits,
+)
 from fivespot.core.tools.simulation.world import World
 
 MAX_LENGTH: Final = timedelta(days=3660)
@@ -101,8 +105,8 @@ def simulate(
         machines = tuple(Machine(view=places[it.key].fake.machine) for it in fleet.machines)
         providers = tuple(it.provider for it in world.providers.values())
         warnings += unknown_answers(Fleet(machines=machines, providers=providers), answered, through=last)
-        versions = {start: fleet.providers, **world.versions}
-        warnings += tuple(passing_warnings(versions, _followers(fleet, places), answered, warnings))
+        versions = {start: fleet.providers, **world.providers_after_edits}
+        warnings += tuple(warnings_between_edits(versions, _followers(fleet, places), answered, warnings))
     stories = [
         MachineStory(
             namespace=member.machine.view.metadata.namespace,

@@ -40,7 +40,7 @@ def provider_warnings(
     return _warnings(Providers(fleet.providers), counts, scripted, through)
 
 
-def passing_warnings(
+def warnings_between_edits(
     versions: Mapping[datetime, Sequence[Provider]],
     counts: Counter[ProviderKey],
     scripted: Collection[ProviderKey],

@@ -43,7 +43,7 @@ class World:
 
     Attributes:
         on_settled: called at the end of an instant, for each reconciled machine that allows a checkpoint.
-        versions: all providers, after each instant at which a script has edited a composite.
+        providers_after_edits: all providers, after each instant at which a script has edited a composite.
     """
 
     start: datetime
@@ -54,7 +54,7 @@ class World:
     places: dict[str, Place]
     references: dict[ProviderKey, list[str]]
     on_settled: Callable[[Place, datetime], None] = lambda _place, _at: None
-    versions: dict[datetime, Sequence[Provider]] = attrs.field(factory=dict)
+    providers_after_edits: dict[datetime, Sequence[Provider]] = attrs.field(factory=dict)
     _queue: list[tuple[datetime, int, str, Any, str]] = attrs.field(factory=list)
     _count: int = 0
     _views: dict[str, MachineView] = attrs.field(factory=dict)
@@ -212,7 +212,7 @@ class World:
             if event.verb is Verb.EDIT:
                 self.providers.link()
                 if self.providers[event.target].references:
-                    self.versions[self.now] = [it.provider for it in self.providers.values()]
+                    self.providers_after_edits[self.now] = [it.provider for it in self.providers.values()]
             touched = self._advance_provider(event.target)
         else:
             place = self.places[event.machine]
