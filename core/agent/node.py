@@ -14,6 +14,7 @@ from fivespot.core.names import AGENT_CONFIG, LENT_SINCE, RECLAIM_HOLD
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.heartbeat import Heartbeat
 from fivespot.core.protocol.marks import is_closed, is_labelled
+from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import Cause, cause_in, read_request
 
 _SAME_TIME: Final = timedelta(seconds=5)
@@ -145,7 +146,7 @@ def node_state(
         lent_since=marks.annotations.get(LENT_SINCE, ""),
         lent_for=_seconds_since(keys.LENT_SINCE.on(marks), server_time),
         hold=_cause_of_hold(marks.annotations[RECLAIM_HOLD]) if RECLAIM_HOLD in marks.annotations else None,
-        has_pods=keys.HAS_PODS.on(marks) == "true",
+        has_pods=keys.HAS_PODS.on(marks) is ClosedPods.STOPPABLE,
         away_for=keys.AWAY_FOR.on(marks),
         load_limit=keys.ON_LOAD.on(marks),
         skew=skew,

@@ -17,6 +17,7 @@ from fivespot.core.api.duration import Duration
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import from_seconds, instant_or_none
 from fivespot.core.protocol.heartbeat import read_heartbeat
+from fivespot.core.protocol.pods import read_closed_pods
 from fivespot.core.values import TextEnum
 
 T = TypeVar("T")
@@ -112,7 +113,7 @@ ON_LOAD: Final = Key(names.ON_LOAD, _ANNOTATION, _CONTROLLER, cores_in, _LEAVE,
     "the value of `spec.reclaim.onLoad`")
 WANTED_UNTIL: Final = Key(names.WANTED_UNTIL, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
     "until then, the agent of a plain Node reports if the owner is away")
-HAS_PODS: Final = Key(names.HAS_PODS, _ANNOTATION, _CONTROLLER, str, _LEND | _LEAVE,
+HAS_PODS: Final = Key(names.HAS_PODS, _ANNOTATION, _CONTROLLER, read_closed_pods, _LEND | _LEAVE,
     "a closed Node has pods of borrowers, so its agent writes requests as during a loan")
 AWAKE_UNTIL: Final = Key(names.AWAKE_UNTIL, _LABEL, _CONTROLLER, _unix_time, _RETURN | _LEAVE,
     "the agent of a lent Node holds the sleep lock until then, in Unix seconds")
