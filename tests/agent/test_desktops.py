@@ -18,6 +18,7 @@ from fivespot.adapters.node.logind import Follower
 from fivespot.agent.presence import OwnerPresence
 from fivespot.agent.sleep_lock import SleepLock
 from fivespot.agent.status import Status
+from fivespot.agent.wake_alarm import WakeAlarm
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK
@@ -247,3 +248,24 @@ def test_woken_desk_stays_awake_without_its_owner(logind: Logind, laptop: Laptop
     assert (laptop.at(-100, wanted), logind.suspend()) == (Sleep.AWAITS_LOAN, False)
     laptop.presence.checked([Sign.UNLOCKED])
     assert (laptop.at(-95, wanted), logind.modes) == (Sleep.ALLOWED, [])
+
+
+def test_replaced_lock_ends(logind: Logind, laptop: Laptop) -> None:
+    laptop.at(-5, attrs.evolve(CLOSED, wake_at=NOW))
+    laptop.at(0)
+    laptop.at(5, CLOSED)
+    assert logind.modes == []
+
+
+def test_lost_lock_is_taken_again(logind: Logind, laptop: Laptop) -> None:
+    laptop.at(0)
+    logind.lose_locks()
+    laptop.at(5)
+    assert len(logind.modes) == 1
+
+
+def test_timer_follows_the_node(logind: Logind) -> None:
+    alarm = WakeAlarm(Status(as_json=False, stream=io.StringIO()))
+    for year in (2998, 2999):
+        alarm.see(attrs.evolve(CLOSED, wake_at=NOW.replace(year=year)))
+        wait_until(lambda it=year: logind.timer.startswith(str(it)), seconds=20, what="the timer", every=0.01)

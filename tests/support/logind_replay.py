@@ -1,6 +1,7 @@
 """A stand-in for logind on a bus of its own. It replays what logind 252 and 257 did beside real desktops.
 
 Each method of `Logind` that names a desktop sends the signals of that desktop, in their order.
+It also answers for systemd's transient timer.
 """
 
 import os
@@ -22,6 +23,7 @@ from jeepney.io.blocking import open_dbus_connection
 from tests.support.gobuild.programs import skip_or_fail
 
 _NAME, _TOP, _ERROR = "org.freedesktop.login1", "/org/freedesktop/login1", "org.freedesktop.DBus.Error"
+_SYSTEMD = "org.freedesktop.systemd1"
 _DESKTOP = {"Type": "x11", "Class": "user", "State": "active", "Active": True, "LockedHint": False}
 
 
@@ -39,6 +41,10 @@ class Logind:
         self.other_locks: dict[str, str] = {}
         """What each other program has locked."""
         self.suspends = 0
+        self.timer = ""
+        """The calendar time of systemd's timer; empty without one."""
+        self.has_alarm_clock = True
+        self.refuses_locks = False
         self.uid, self.hangs = 1000, False
         self.obeys_only_root = False
         """Whether the caller of `SetLockedHint` is refused, as the agent in a pod is."""
@@ -104,6 +110,10 @@ class Logind:
         """The mode of each sleep lock that is held."""
         return [mode for end, mode in list(self._locks.items()) if not select.select([end], [], [], 0)[0]]
 
+    def lose_locks(self) -> None:
+        while self._locks:
+            os.close(self._locks.popitem()[0])
+
     def suspend(self, *, privileged: bool = False) -> bool:
         """Ask as an idle timer, or as root or with an administrator's password. Return whether it works."""
         modes = self.modes + ["block"] * ("sleep" in self.other_locks.values())
@@ -115,11 +125,12 @@ class Logind:
         self._jobs.put(None)
         self._thread.join()
         self._bus.close()
-        for end in self._locks:
-            os.close(end)
+        self.lose_locks()
 
     def _connect(self) -> None:
         self._bus = open_dbus_connection(self.address, enable_fds=True)
+        self._bus.send_and_get_reply(message_bus.RequestName(_SYSTEMD))
+        # This name goes last: a call that arrives during the wait for a reply is lost.
         self._bus.send_and_get_reply(message_bus.RequestName(_NAME))
 
     def _announce(self, member: str, name: str) -> None:
@@ -147,8 +158,29 @@ class Logind:
                 message = self._bus.receive(timeout=0.005)
             except TimeoutError:
                 continue
-            if message.header.message_type is MessageType.method_call and not self.hangs:
+            if message.header.message_type is not MessageType.method_call:
+                continue
+            if message.header.fields[HeaderFields.destination] == _SYSTEMD:
+                self._bus.send(self._answer_of_systemd(message))
+            elif not self.hangs:
                 self._answer(message)
+
+    def _answer_of_systemd(self, call: Message) -> Message:
+        match call.header.fields[HeaderFields.member], call.body:
+            case "GetUnit", (name,) if self.timer and name.endswith(".timer"):
+                return new_method_return(call, "o", ("/timer",))
+            case "Get", (_, name):
+                return new_method_return(call, "v", (("s", "active" if name == "ActiveState" else "loaded"),))
+            case "StopUnit", _:
+                self.timer = ""
+            case "StartTransientUnit", _ if self.timer:
+                return new_error(call, f"{_SYSTEMD}.UnitExists")
+            case "StartTransientUnit", (_, _, properties, _):
+                ((_, at),) = dict(properties)["TimersCalendar"][1]
+                self.timer = at if self.has_alarm_clock else ""
+            case _:
+                return new_error(call, f"{_SYSTEMD}.NoSuchUnit")
+        return new_method_return(call, "o", ("/job",))
 
     def _answer(self, call: Message) -> None:
         def reply(*values: Any) -> None:
@@ -178,14 +210,14 @@ class Logind:
                 reply()
             case "Inhibit", (*_, "block-weak") if self.version < 257:
                 refuse("InvalidArgs")
-            case "Inhibit", (*_, mode):
+            case "Inhibit", (*_, mode) if not self.refuses_locks:
                 ours, theirs = os.pipe()
                 self._locks[ours] = mode
                 reply("h", (theirs,))
                 os.close(theirs)
             case "SuspendWithFlags", (1,) if self.suspend():
                 reply()
-            case "SetLockedHint" | "SuspendWithFlags", _:
+            case "Inhibit" | "SetLockedHint" | "SuspendWithFlags", _:
                 refuse("AccessDenied")
             case _:
                 refuse("UnknownObject")
