@@ -36,7 +36,7 @@ class _Importer(zipimport.zipimporter):
         file = self.get_filename(fullname)
         source = self.get_data(file)
         # The docstrings of the commands are their help.
-        level = 1 if fullname.startswith("fivespot.agent.") else 2
+        level = 1 if fullname.startswith(("fivespot.agent.commands.", "fivespot.agent.main")) else 2
         build = functools.partial(compile, source, file, "exec", dont_inherit=True, optimize=level)
         if not self.forks or len(source) < _LARGE:
             return build()
@@ -83,7 +83,8 @@ def _run() -> None:
 
     # Now they take 0.4 MB. A thread that imports them later would also keep the compiler's memory.
     from fivespot.adapters.node import logind, sleep, wake_timer  # noqa: F401, PLC0415
-    from fivespot.agent import exits, run  # noqa: PLC0415
+    from fivespot.agent import exits  # noqa: PLC0415
+    from fivespot.agent.commands import run  # noqa: PLC0415
 
     _Importer.forks = False
     for module in _LATE:

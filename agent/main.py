@@ -11,7 +11,9 @@ if sys.platform == "win32":
 
 from fivespot._version import VERSION
 from fivespot.adapters.help import keep_words_whole
-from fivespot.agent import check, install, match, owner_commands, owner_first, pack, run
+from fivespot.agent.commands import match, owner_first, pack, run, status_and_request
+from fivespot.agent.commands.check import command as check
+from fivespot.agent.commands.install import command as install
 from fivespot.agent.exits import SETTINGS, execute
 from fivespot.core.errors import FivespotError
 
@@ -28,8 +30,8 @@ def cli(context: click.Context) -> None:
 
 
 cli.add_command(run.command)
-cli.add_command(owner_commands.status_command)
-cli.add_command(owner_commands.request_command)
+cli.add_command(status_and_request.status_command)
+cli.add_command(status_and_request.request_command)
 cli.add_command(check.command)
 cli.add_command(match.command)
 cli.add_command(pack.command)

@@ -6,7 +6,7 @@
 | cluster | Observer, Performer, StatusWriter, SlotAllocator | `adapters/kube/control/machine/` |
 | metrics | ReconcileMetrics | `adapters/telemetry/metrics.py` |
 | node | ExecSource | `adapters/node/` |
-| node | ReclaimRequester | `agent/client.py` |
+| node | ReclaimRequester | `agent/kube/client.py` |
 
 `core/tools/simulation/fake_ports.py` implements those of the reconcile a second time, in memory.
 The ports name no client library, process or socket. The agent imports this module, so it loads no other.

@@ -24,7 +24,7 @@ from fivespot.core.errors import FivespotError
 _RUNTIME: Final = Path("/run/5spot")
 _LAST_LIST: Final = Path(COPY_PATH)
 _NO_PYTHON: Final = 69
-"""The exit status of agent/launcher.sh on a host without a Python that it may use."""
+"""The exit status of agent/packaging/launcher.sh on a host without a Python that it may use."""
 _TRIAL: Final = 120
 """Seconds in which a new archive has to print its version."""
 _MOST_LINES: Final = 5

@@ -12,10 +12,10 @@ from typing import Any
 import attrs
 
 from fivespot.adapters.sandbox.virtual_time import VirtualClock
-from fivespot.agent.access import find_access
-from fivespot.agent.client import NodeClient
-from fivespot.agent.reporter import Reporter
-from fivespot.agent.status import Status
+from fivespot.agent.daemon.effects.node import Reporter
+from fivespot.agent.kube.access import find_access
+from fivespot.agent.kube.client import NodeClient
+from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_REASON, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
@@ -42,7 +42,7 @@ class Scene:
 
     api: FakeApi
     kubeconfig: Path
-    status: Status
+    status: Telemetry
     reporter: Reporter
     clock: VirtualClock
 
@@ -103,7 +103,7 @@ async def scene(folder: Path, host: HostIdentity | None = HOST) -> AsyncIterator
         api.create("v1", "nodes", node())
         kubeconfig = folder / "kubeconfig"
         kubeconfig.write_text(api.kubeconfig())
-        status = Status(as_json=False, stream=io.StringIO())
+        status = Telemetry(as_json=False, stream=io.StringIO())
         client = NodeClient("desk-7", functools.partial(find_access, str(kubeconfig)))
         clock = VirtualClock(datetime.now(UTC))
         with closing(client):

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 
 from fivespot.adapters.kube.client.errors import Unavailable
-from fivespot.agent.access import NoAccess, NotJoined, find_access
-from fivespot.agent.client import NodeClient
+from fivespot.agent.kube.access import NoAccess, NotJoined, find_access
+from fivespot.agent.kube.client import NodeClient
 from fivespot.core.errors import FivespotError
 from tests.agent.nodes import Scene, node, run
 from tests.support.certs import CertificateAuthority

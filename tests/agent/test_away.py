@@ -11,12 +11,12 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.agent.access import find_access
-from fivespot.agent.client import NodeClient
-from fivespot.agent.keeping import Keeper
-from fivespot.agent.presence import OwnerPresence
-from fivespot.agent.reporter import Reporter
-from fivespot.agent.status import Status
+from fivespot.agent.daemon.effects.node import Reporter
+from fivespot.agent.daemon.keeping import Keeper
+from fivespot.agent.daemon.presence import OwnerPresence
+from fivespot.agent.kube.access import find_access
+from fivespot.agent.kube.client import NodeClient
+from fivespot.agent.telemetry import Telemetry
 from fivespot.core import names
 from fivespot.core.agent.owner.keeping import CANCELLED
 from fivespot.core.agent.owner.presence import Sign
@@ -180,7 +180,7 @@ def test_files_of_the_keep_suit_the_previous_release(tmp_path: Path) -> None:
     def after_start(now: datetime) -> datetime | None:
         return Keeper(tmp_path, status).waiting(None, now)
 
-    status, file, now = Status(as_json=False), tmp_path / "kept-until", datetime.now(UTC)
+    status, file, now = Telemetry(as_json=False), tmp_path / "kept-until", datetime.now(UTC)
     Keeper(tmp_path, status).ask(MORNING)
     assert parse_instant(file.read_text().strip()) == MORNING
     year = timedelta(days=365)

@@ -4,8 +4,8 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from fivespot.agent.check import as_installed
-from fivespot.agent.options import Options, shared_options
+from fivespot.agent.commands.check.command import as_installed
+from fivespot.agent.commands.options import Options, shared_options
 from fivespot.core.agent.install.units import agent_unit
 
 UNIT = agent_unit(kubeconfig="/k", node_name="desk-7", flags=["--poll", "--skip-host-id-check"], follows=True)

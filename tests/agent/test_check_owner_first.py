@@ -4,7 +4,7 @@ from pathlib import Path
 
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.node.service import OWNER_FIRST_UNIT
-from fivespot.agent.check_owner_first import owner_first_warnings
+from fivespot.agent.commands.check.owner_first import owner_first_warnings
 from tests.adapters.node.started import fake_process
 
 UNIT = {str(OWNER_FIRST_UNIT.relative_to("/")): ""}

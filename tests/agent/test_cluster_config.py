@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.agent.access import find_access
-from fivespot.agent.cluster_config import configurations
-from fivespot.agent.status import Status
+from fivespot.agent.config.cluster import configurations
+from fivespot.agent.kube.access import find_access
+from fivespot.agent.telemetry import Telemetry
 from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.agent.nodes import Scene, run
 from tests.support.controlplane.waiting import wait_until
@@ -23,7 +23,7 @@ NAME = "reclaim-agent-desk-7"
 def test_valid_configuration_is_used_and_others_are_reported(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         log = io.StringIO()
-        scene.status = Status(as_json=False, stream=log)
+        scene.status = Telemetry(as_json=False, stream=log)
 
         def write(text: str) -> None:
             store = scene.api.world.store

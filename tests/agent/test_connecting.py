@@ -5,7 +5,7 @@ from contextlib import ExitStack
 
 import pytest
 
-from fivespot.agent.connecting import first_connection
+from fivespot.agent.kube.connecting import first_connection
 
 
 @pytest.mark.quick(0)

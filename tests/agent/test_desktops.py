@@ -15,10 +15,10 @@ import pytest
 
 from fivespot.adapters.node.bus import BusError
 from fivespot.adapters.node.logind import Follower
-from fivespot.agent.presence import OwnerPresence
-from fivespot.agent.sleep_lock import SleepLock
-from fivespot.agent.status import Status
-from fivespot.agent.wake_alarm import WakeAlarm
+from fivespot.agent.daemon.effects.sleep_lock import SleepLock
+from fivespot.agent.daemon.effects.wake_timer import WakeAlarm
+from fivespot.agent.daemon.presence import OwnerPresence
+from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK
@@ -136,7 +136,7 @@ class Laptop:
     def __init__(self) -> None:
         self.supplies, self.presence = [MAINS, PORT, {"type": "Battery", "status": "Full"}], OwnerPresence()
         self.presence.checked([])
-        status = Status(as_json=False, stream=io.StringIO())
+        status = Telemetry(as_json=False, stream=io.StringIO())
         self._lock = SleepLock(status, self.presence, lambda: self.supplies)
 
     def at(self, seconds: int, node: NodeState | None = LENT) -> Sleep:
@@ -265,7 +265,7 @@ def test_lost_lock_is_taken_again(logind: Logind, laptop: Laptop) -> None:
 
 
 def test_timer_follows_the_node(logind: Logind) -> None:
-    alarm = WakeAlarm(Status(as_json=False, stream=io.StringIO()))
+    alarm = WakeAlarm(Telemetry(as_json=False, stream=io.StringIO()))
     for year in (2998, 2999):
         alarm.see(attrs.evolve(CLOSED, wake_at=NOW.replace(year=year)))
         wait_until(lambda it=year: logind.timer.startswith(str(it)), seconds=20, what="the timer", every=0.01)

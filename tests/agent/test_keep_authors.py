@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.agent.keeping import Keeper
-from fivespot.agent.status import Status
+from fivespot.agent.daemon.keeping import Keeper
+from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.owner.authors import Asker
 from fivespot.core.agent.owner.keeping import CANCELLED
 from fivespot.core.instant import format_instant, parse_instant
@@ -77,7 +77,7 @@ def test_keep_without_an_author_is_anybodys(tmp_path: Path, stored: str) -> None
 
 
 def test_waiting_keep_has_its_author_after_a_reboot(tmp_path: Path) -> None:
-    status = Status(as_json=False, stream=(log := io.StringIO()))
+    status = Telemetry(as_json=False, stream=(log := io.StringIO()))
     Keeper(tmp_path, status).ask(MORNING, OWNER)
     record = tmp_path / "kept-until.json"
     record.write_text(json.dumps(json.loads(record.read_text()) | {"boot_id": "earlier"}))
@@ -89,7 +89,7 @@ def test_waiting_keep_has_its_author_after_a_reboot(tmp_path: Path) -> None:
 
 @pytest.mark.quick(0)
 def test_released_agent_reads_a_keep_with_authors(tmp_path: Path) -> None:
-    Keeper(tmp_path, Status(as_json=False)).ask(MORNING, OWNER)
+    Keeper(tmp_path, Telemetry(as_json=False)).ask(MORNING, OWNER)
     code = (
         "import pathlib; from fivespot.agent.keeping import Keeper; "
         "print(Keeper(pathlib.Path('kept-until'), None).waiting)"

@@ -7,8 +7,8 @@ from pathlib import Path
 import attrs
 
 from fivespot.adapters.node.processor_time import processor_times
-from fivespot.agent.load import Load
-from fivespot.agent.status import Status
+from fivespot.agent.daemon.monitors.load import Load
+from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.owner.load import BUSY
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.protocol.request import Cause, cause_in
@@ -20,7 +20,7 @@ LIMITED = attrs.evolve(CLOSED, load_limit=0.5)
 
 def source(mount: Path) -> Load:
     """Return a source whose ticks are 30 seconds apart."""
-    status, clock = Status(as_json=False, stream=io.StringIO()), itertools.count(0, 30)
+    status, clock = Telemetry(as_json=False, stream=io.StringIO()), itertools.count(0, 30)
     return Load(lambda: processor_times("user.slice", mount), status, clock.__next__)
 
 

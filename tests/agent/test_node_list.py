@@ -9,13 +9,13 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from fivespot.agent.access import find_access
-from fivespot.agent.client import NodeClient
-from fivespot.agent.lists import NodeList
+from fivespot.agent.config.file import NothingToMatch, UnusableConfig
+from fivespot.agent.config.lists import NodeList
+from fivespot.agent.daemon.effects.node import Reporter
+from fivespot.agent.kube.access import find_access
+from fivespot.agent.kube.client import NodeClient
 from fivespot.agent.main import cli
-from fivespot.agent.reporter import Reporter
-from fivespot.agent.settings import NothingToMatch, UnusableConfig
-from fivespot.agent.status import Status
+from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.node_list import listed_in
@@ -36,7 +36,7 @@ def put(scene: Scene, text: str) -> None:
 
 
 def node_list(copy: Path, log: io.StringIO | None = None) -> NodeList:
-    return NodeList(copy, Status(as_json=False, stream=log or io.StringIO()))
+    return NodeList(copy, Telemetry(as_json=False, stream=log or io.StringIO()))
 
 
 def follow(scene: Scene, host: HostIdentity) -> tuple[NodeList, NodeClient]:

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from fivespot.agent.archive import PACKAGES
 from fivespot.agent.main import cli
+from fivespot.agent.packaging.archive import PACKAGES
 
 
 @pytest.fixture(scope="module")

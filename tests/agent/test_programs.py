@@ -16,8 +16,8 @@ import pytest
 from fivespot.adapters.node.desktop import desktop_programs
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.node.workers import DEADLINE, MAX_WORKERS, waiting
-from fivespot.agent.programs import Programs
-from fivespot.agent.status import Status
+from fivespot.agent.daemon.monitors.programs import Programs
+from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.commands import config_from, origins
 from fivespot.core.agent.owner.obstacles import GNOME
 from tests.adapters.node.hanging import hang, release
@@ -59,7 +59,7 @@ class Host:
     def __init__(self, root: Path, *entries: str) -> None:
         self.reasons: list[str] = []
         self.log = io.StringIO()
-        status = Status(as_json=True, stream=self.log)
+        status = Telemetry(as_json=True, stream=self.log)
         self.programs = Programs(Procfs(str(root)), config_from(origins(entries)), status, self._report)
 
     def _report(self, reason: str, _: str) -> bool:

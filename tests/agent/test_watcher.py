@@ -8,10 +8,10 @@ from threading import Event
 
 from fivespot.adapters.node.detector import Choice
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.agent.lists import FileList
-from fivespot.agent.presence import OwnerPresence
-from fivespot.agent.status import Status
-from fivespot.agent.watcher import Watcher
+from fivespot.agent.config.lists import FileList
+from fivespot.agent.daemon.monitors.processes import Watcher
+from fivespot.agent.daemon.presence import OwnerPresence
+from fivespot.agent.telemetry import Telemetry
 from tests.adapters.node.started import fake_process
 from tests.agent.test_run_command import write
 
@@ -23,7 +23,7 @@ def watching(folder: Path, scans: list, first_pid: int = 1) -> Watcher:
         FileList(str(folder / "list")),
         Procfs(str(folder / "proc")),
         Choice.POLL,
-        status=Status(as_json=False, stream=io.StringIO()),
+        status=Telemetry(as_json=False, stream=io.StringIO()),
         submit=lambda *_: True,
         scanned=scans.append,
         newly_armed=Event(),

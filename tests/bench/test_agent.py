@@ -16,8 +16,8 @@ import psutil
 import pytest
 
 from fivespot.adapters.node.proc_connector import ProcConnector
-from fivespot.agent.access import find_access
-from fivespot.agent.client import NodeClient
+from fivespot.agent.kube.access import find_access
+from fivespot.agent.kube.client import NodeClient
 from fivespot.core import names
 from fivespot.core.agent.matching.proc_events import Event, Exec, decode
 from fivespot.core.agent.matching.process import UNIT

@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.agent.access import find_access
-from fivespot.agent.client import NodeClient
+from fivespot.agent.kube.access import find_access
+from fivespot.agent.kube.client import NodeClient
 from fivespot.core.names import CLOSED_TAINT
 from tests.adapters.node.started import program, running, unique
 from tests.agent.running import agent

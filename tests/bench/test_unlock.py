@@ -8,8 +8,8 @@ from pathlib import Path
 from jeepney import DBusAddress, new_method_call
 from jeepney.io.blocking import open_dbus_connection
 
-from fivespot.agent.access import find_access
-from fivespot.agent.client import NodeClient
+from fivespot.agent.kube.access import find_access
+from fivespot.agent.kube.client import NodeClient
 from fivespot.core.names import AGENT_LABEL
 from tests.adapters.node.started import unique
 from tests.agent.nodes import ANNOTATIONS

@@ -2,7 +2,7 @@
 
 import pytest
 
-from fivespot.agent.run import command as agent
+from fivespot.agent.commands.run import command as agent
 from fivespot.cli.commands.controller import run
 
 

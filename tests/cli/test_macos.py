@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from fivespot.agent.archive import build
 from fivespot.agent.main import cli
+from fivespot.agent.packaging.archive import build
 from tests.cli.running import ROOT, one_line
 from tests.cli.terminals import SECONDS, terminal
 

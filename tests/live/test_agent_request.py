@@ -15,8 +15,8 @@ import yaml
 
 from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.node.host import host_identity
-from fivespot.agent.access import find_access
-from fivespot.agent.client import NodeClient
+from fivespot.agent.kube.access import find_access
+from fivespot.agent.kube.client import NodeClient
 from fivespot.core.names import RECLAIM_REASON
 from fivespot.core.protocol.marks import node_patch
 from fivespot.core.protocol.request import request_annotations

@@ -7,7 +7,7 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from fivespot.adapters.kube.control.machine.controller import MachineController
 from fivespot.adapters.telemetry.metrics import Metrics
-from fivespot.agent.status import Status
+from fivespot.agent.telemetry import Telemetry
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.faults.publishing import publishing
 from tests.support.builders import reference
@@ -76,7 +76,9 @@ def test_first_change_of_a_schedule_adds_no_series() -> None:
 
 def test_counters_of_the_agent_start_at_zero() -> None:
     counters = [
-        it for it in text_string_to_metric_families(Status(as_json=False).metrics()) if it.type == "counter"
+        it
+        for it in text_string_to_metric_families(Telemetry(as_json=False).metrics())
+        if it.type == "counter"
     ]
     assert {tuple(sample.value for sample in counter.samples) for counter in counters} == {(0,)}
 

@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from fivespot._version import VERSION
-from fivespot.agent.install import install_command
+from fivespot.agent.commands.install.command import install_command
 from fivespot.cli.commands import controller, provider
 from fivespot.core.api.allowed import _GUARDED
 from fivespot.core.names import CONSENT

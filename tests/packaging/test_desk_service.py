@@ -17,7 +17,7 @@ from fivespot.adapters.node import local_socket
 from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.power import SUPPLIES
 from fivespot.adapters.node.service import PROGRAM, UNIT_NAME
-from fivespot.agent.answers import STATUS
+from fivespot.agent.daemon.answers import STATUS
 from fivespot.core import names
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.owner.sleep import Sleep

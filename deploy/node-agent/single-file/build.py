@@ -29,7 +29,7 @@ LEFT_OUT = [
     "tzdata",
     "zoneinfo",
     "fivespot.adapters.files",
-    "fivespot.agent.archive",
+    "fivespot.agent.packaging.archive",
     "fivespot.core.tools.fleet",
     "fivespot.core.ports",
     "asyncio",

@@ -98,7 +98,7 @@ def test_generated_list_replaces_only_a_generated_file() -> None:
 
 
 def test_only_a_program_of_others_is_named() -> None:
-    launcher = (Path(__file__).parents[4] / "agent" / "launcher.sh").read_bytes()
+    launcher = (Path(__file__).parents[4] / "agent/packaging/launcher.sh").read_bytes()
     assert not any(map(foreign_program_warning, (None, launcher, b"\x7fELF\x02")))
     assert all(map(foreign_program_warning, (b"#!/usr/bin/python3\n", b"#!/bin/sh\n'exec' /a/python\n")))
 

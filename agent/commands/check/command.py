@@ -1,0 +1,200 @@
+"""`5spot-agent check`: whether `run` would work on this machine, and what to do if not."""
+
+import os
+import sys
+import time
+from collections.abc import Iterator
+from contextlib import closing, suppress
+from datetime import UTC, datetime
+
+import attrs
+import click
+
+from fivespot.adapters.node.detector import Choice, open_detector
+from fivespot.adapters.node.power import power_supplies
+from fivespot.adapters.node.processor_time import processor_times
+from fivespot.adapters.node.service import installed_unit
+from fivespot.adapters.options import is_given
+from fivespot.agent.commands.match import survey
+from fivespot.agent.commands.options import Options, shared_options
+from fivespot.agent.config.file import load_armed
+from fivespot.agent.config.lists import parse_listed
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.config.mistakes import config_mistakes
+from fivespot.core.agent.config.node_list import SOURCE
+from fivespot.core.agent.install.installation import kept_options
+from fivespot.core.agent.install.units import follows_node, options_in
+from fivespot.core.agent.matching.match import Hit
+from fivespot.core.agent.node import NodeState, identity_problem
+from fivespot.core.agent.owner.load import Usage, load_text
+from fivespot.core.agent.owner.obstacles import obstacles, session_count
+from fivespot.core.agent.owner.power import is_on_battery
+from fivespot.core.agent.owner.sleep import lock_end
+from fivespot.core.agent.owner.waking import alarms_of
+from fivespot.core.errors import FivespotError
+from fivespot.core.protocol.duties import UNLOCK
+from fivespot.core.protocol.marks import node_patch
+from fivespot.core.protocol.request import request_annotations
+from fivespot.core.text import counted, listed
+
+
+@click.command("check")
+@shared_options
+def command(options: Options) -> None:
+    """Test everything that `run` needs.
+
+    If a test fails, the command says what to do, and exits with status 1. It changes nothing.
+    Warnings name what would keep this host from being lent or given back, such as a locker that reports
+    no lock, or a desktop that suspends too early.
+    Without --config, it tests the list that the installed agent uses. It also takes the other options of
+    that agent, such as --kubeconfig, unless you give them.
+    """
+    with suppress(OSError):
+        options = as_installed(options, installed_unit("/"))
+    config: AgentConfig | FivespotError
+    try:
+        config = _config(options)
+    except FivespotError as error:
+        config = error
+    # The test of the configuration reports its problem. The others go on with the defaults.
+    usable = config if isinstance(config, AgentConfig) else AgentConfig()
+    node, matches = _read_node(options), list[str]()
+    tests = (
+        ("configuration", _configuration(options, config)),
+        ("processes", _processes(options, usable, node, matches)),
+        ("detector", _detector(options, usable)),
+        ("logind", _logind(usable)),
+        ("node", _node(options)),
+        ("load", _load(options, node)),
+        ("sleep lock", _sleep_lock(node)),
+    )
+    failed = False
+    for name, lines in tests:
+        try:
+            for line in lines:
+                click.echo(f"ok      {name:<14} {line}")
+        except FivespotError as error:
+            failed = True
+            click.echo(f"FAILED  {name:<14} {error}")
+    for text in (*config_mistakes(usable), *_obstacles(options, usable, node, matches)):
+        click.echo(f"Warning: {text}", err=True)
+    sys.exit(1 if failed else 0)
+
+
+def as_installed(options: Options, unit: str) -> Options:
+    """Return the options of the running command, with those of the agent's unit where none is given."""
+    given = [name.replace("_", "-") for name in attrs.fields_dict(Options) if is_given(name)]
+    kept = kept_options(options_in(unit) or {}, given + ["kubeconfig"] * bool(os.environ.get("KUBECONFIG")))
+    return attrs.evolve(
+        options,
+        from_node=options.from_node or (follows_node(unit) and "config" not in given),
+        kubeconfig=kept.get("kubeconfig", options.kubeconfig),
+        node_name=kept.get("node-name", options.node_name),
+        skip_host_id_check=options.skip_host_id_check or "skip-host-id-check" in kept,
+        detector=next((it for it in Choice if it.value == kept.get("detector")), options.detector),
+        poll=options.poll or "poll" in kept,
+        load_cgroups=kept.get("load-cgroups", options.load_cgroups),
+    )
+
+
+def _config(options: Options) -> AgentConfig:
+    if not options.from_node:
+        return load_armed(options.config)
+    if (node := _read_node(options)) is None:
+        raise FivespotError(f"the list of {SOURCE} is on its Node, which cannot be read")
+    return parse_listed(node.config)
+
+
+def _configuration(options: Options, config: AgentConfig | FivespotError) -> Iterator[str]:
+    if isinstance(config, FivespotError):
+        raise config
+    source = SOURCE if options.from_node else options.config
+    yield f"{source} looks for {', '.join(config.causes)}"
+
+
+def _processes(
+    options: Options, config: AgentConfig, node: NodeState | None, matches: list[str]
+) -> Iterator[str]:
+    """Yield the lines of the test, and add the entries that match to `matches`."""
+    if problem := options.procfs.hidden_problem():
+        raise FivespotError(problem)
+    surveyed = survey(config, options.procfs)
+    yield f"{counted(surveyed.processes, 'process', 'processes')} can be read"
+    when = "when a loan begins" if node is not None and node.closed else "at once"
+    for each in surveyed.found:
+        if isinstance(each.answer, Hit):
+            matches.append(each.answer.pattern)
+            by = f" of {each.details.user}" if each.details else ""
+            yield (
+                f"{each.answer.pattern} runs now (process {each.facts.pid}{by}): "
+                f"`run` would request the machine back {when}"
+            )
+
+
+def _read_node(options: Options) -> NodeState | None:
+    """Return None if the Node cannot be read: the test of the Node reports that."""
+    try:
+        with closing(options.client()) as client:
+            return client.read()
+    except FivespotError:
+        return None
+
+
+def _detector(options: Options, config: AgentConfig) -> Iterator[str]:
+    interval = config.poll_interval.total_seconds()
+    detector = open_detector(options.choice, options.procfs, interval)
+    detector.source.close()
+    yield f"{detector.name}: {detector.reason}"
+
+
+def _logind(config: AgentConfig) -> Iterator[str]:
+    if UNLOCK not in config.triggers:
+        return
+    from fivespot.adapters.node.logind import sessions  # noqa: PLC0415 - saves memory in `run`
+
+    yield session_count(sessions())
+
+
+def _obstacles(
+    options: Options, config: AgentConfig, node: NodeState | None, matches: list[str]
+) -> list[str]:
+    from fivespot.agent.commands.check.desk import read_desk  # noqa: PLC0415 - saves memory in `run`
+    from fivespot.agent.commands.check.owner_first import owner_first_warnings  # noqa: PLC0415 - the same
+
+    desk = read_desk(options.procfs, node, matches, on_unlock=UNLOCK in config.triggers)
+    return [*obstacles(desk), *owner_first_warnings(options.procfs)]
+
+
+def _load(options: Options, node: NodeState | None) -> Iterator[str]:
+    if node is None or node.load_limit is None:
+        return
+    usage = Usage().after(time.monotonic(), processor_times(options.load_cgroups))
+    time.sleep(1)
+    usage = usage.after(time.monotonic(), processor_times(options.load_cgroups))
+    groups = listed(usage.counters, 5) or f"none of {options.load_cgroups} exists now"
+    yield f"{groups}: {load_text(usage.used / usage.seconds, usage.seconds, node.load_limit)}"
+
+
+def _sleep_lock(node: NodeState | None) -> Iterator[str]:
+    if not (lock_end(node) or alarms_of(node)):
+        return
+    from fivespot.adapters.node.sleep import block_sleep  # noqa: PLC0415 - saves memory in `run`
+
+    block_sleep("5spot-agent check").close()
+    battery = "; the host runs on battery, so it may sleep now" * is_on_battery(power_supplies())
+    yield f"logind grants it{battery}"
+
+
+def _node(options: Options) -> Iterator[str]:
+    with closing(options.client()) as client:
+        node = client.read()
+        yield f"{client.name} exists{', and carries a reclaim request' if node.requested else ''}"
+        host = options.host()
+        if host is not None:
+            if problem := identity_problem(client.name, host, node.identity):
+                raise FivespotError(problem)
+            yield "it is the Node of this host"
+        if node.closed:
+            yield "it is closed, so this machine is not lent; the kubelet and the DaemonSets keep running"
+        client.patch(node_patch(node.uid, request_annotations("check", datetime.now(UTC))), dry_run=True)
+        yield "the API server would accept a reclaim request"

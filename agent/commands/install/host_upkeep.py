@@ -1,0 +1,63 @@
+"""`5spot-agent install --from-cluster`: a pod keeps the services of its host as the controller wants them."""
+
+import functools
+import subprocess
+import sys
+from pathlib import Path
+from typing import Final
+
+from fivespot.adapters.node import service
+from fivespot.adapters.node.files import file_stamp
+from fivespot.agent.commands.pack import own_command
+from fivespot.agent.config.cluster import host_setups
+from fivespot.agent.kube.access import find_access
+from fivespot.agent.telemetry import Telemetry
+from fivespot.core.agent.config.file import parse
+from fivespot.core.agent.install.units import is_by_hand
+
+_STDIN: Final = "/proc/self/fd/0"
+_BY_HAND: Final = (
+    "the agent of this host was installed by hand, so this pod changes neither it nor its list; "
+    f"to let the cluster manage it, run `sudo {service.PROGRAM} uninstall` on the host"
+)
+
+
+def manage(host_root: str, kubeconfig: str | None, node_name: str, flags: list[str]) -> None:
+    """Keep the service as the cluster configures it, and repair it once a minute. It never returns.
+
+    The service removes itself when the Node loses its label, because this pod may have ended by then.
+    """
+    telemetry = Telemetry(as_json=not sys.stderr.isatty())
+    install = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled", *flags]
+    install += ["--kubeconfig", kubeconfig] if kubeconfig else []
+    # Always install once at the start: this pod may have a new version of the agent.
+    installed, stamps = None, None
+    for setup in host_setups(functools.partial(find_access, None), node_name, telemetry):
+        by_hand = is_by_hand(service.installed_unit(host_root))
+        telemetry.problem("installation", _BY_HAND if by_hand else "", level="warning")
+        if by_hand:
+            continue
+        armed = parse(setup.text).armed
+        if setup == installed:
+            if not armed or (
+                stamps == _stamps(host_root) and service.is_running(host_root, owner_first=setup.owner_first)
+            ):
+                continue
+            telemetry.log(
+                "warning", "a service of the agent was stopped, changed or removed; installing it again"
+            )
+        options = ["--owner-first"] if setup.owner_first else []
+        _call_itself([*install, *options] if armed else ["uninstall"], host_root, setup.text)
+        installed, stamps = setup, _stamps(host_root)
+
+
+def _stamps(host_root: str) -> list[object]:
+    return [file_stamp(Path(host_root, path.relative_to("/"))) for path in service.FILES]
+
+
+def _call_itself(arguments: list[str], host_root: str, text: bytes) -> None:
+    """Run another command of this agent in its own process, because it changes its root to the host's."""
+    command = [*own_command(), *arguments, "--host-root", host_root]
+    done = subprocess.run(command, input=text, check=False)  # noqa: S603 - our own program
+    if done.returncode != 0:
+        sys.exit(done.returncode)

@@ -1,0 +1,252 @@
+"""`5spot-agent match`: which processes of this machine would fire now, and which nearly would."""
+
+import functools
+import json
+import time
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Any
+
+import attrs
+import click
+
+from fivespot.adapters.extras import how_to_install
+from fivespot.adapters.node.details import HAS_PSUTIL, Details, details_of
+from fivespot.adapters.node.procfs import Procfs
+from fivespot.adapters.node.workers import PATIENCE, Job
+from fivespot.adapters.options import is_given, setting
+from fivespot.agent.config.file import NothingToMatch, load
+from fivespot.agent.config.lists import service_follows_node
+from fivespot.core.agent.config.commands import Destination, config_from, origins
+from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig
+from fivespot.core.agent.config.mistakes import config_mistakes
+from fivespot.core.agent.config.node_list import COPY_PATH, NO_LIST
+from fivespot.core.agent.matching.match import Hit, Matcher, MatchResult, Miss, Undecided
+from fivespot.core.agent.matching.near import NearMiss, NearMisses
+from fivespot.core.agent.matching.process import Itself, ProcessFacts
+from fivespot.core.instant import format_instant
+from fivespot.core.text import counted
+
+_READINGS = 5
+_BETWEEN_READINGS = 0.005
+"""Seconds. An exec that is in progress ends long before the last reading."""
+
+
+@attrs.frozen
+class Found:
+    """A process that fires, is a near miss, or is undecided."""
+
+    facts: ProcessFacts
+    answer: Hit | NearMiss | Undecided
+    details: Details | None
+
+
+@attrs.frozen
+class Survey:
+    """The result for one machine. `unreadable` counts the processes whose executable may not be read.
+
+    `hanging` has the pids of the processes that were matched only by their names, because a read hangs.
+    """
+
+    processes: int
+    unreadable: int
+    found: tuple[Found, ...]
+    hanging: tuple[int, ...] = ()
+
+
+@click.command("match")
+@setting(
+    "--config",
+    type=click.Path(),
+    default=DEFAULT_PATH,
+    metavar="FILE",
+    help="File that names the programs to look for.",
+)
+@click.option(
+    "--program",
+    "programs",
+    multiple=True,
+    metavar="NAME",
+    help="An entry of killIfCommands to try, instead of a file; may be repeated.",
+)
+@setting(
+    "--proc-root",
+    type=click.Path(),
+    default="/proc",
+    metavar="DIR",
+    help="Folder from which the command reads the processes.",
+)
+@setting("--output", "-o", type=click.Choice(["table", "json"]), default="table", help="Output format.")
+def command(config: str, programs: Sequence[str], proc_root: str, output: str) -> None:
+    """Show which running programs match, and which nearly match.
+
+    For a program that matches, `run` requests the machine back. This command changes nothing. It reads the
+    arguments of programs, but never shows them: they may contain secrets.
+
+    Without --config and --program, it uses the list of the installed agent.
+    """
+    if programs:
+        if is_given("config"):
+            raise click.UsageError("--program and --config both say what to look for; give only one")
+        config = "--program"
+    elif service_follows_node():
+        config = COPY_PATH
+        if not Path(config).exists():
+            raise NothingToMatch(NO_LIST)
+    settings = _config_of(programs) if programs else load(config)
+    surveyed = survey(settings, Procfs(proc_root))
+    if output == "json":
+        click.echo(json.dumps(_as_json(config, settings, surveyed), indent=2))
+        return
+    for line in (*_table(surveyed), *_notes(config, settings, surveyed)):
+        click.echo(line)
+
+
+def _config_of(programs: Sequence[str]) -> AgentConfig:
+    entries = origins(programs)
+    for each in entries:
+        if each.destination is Destination.NOWHERE:
+            raise click.UsageError(f"--program {each.entry!r} {each.reason}")
+    return config_from(entries)
+
+
+def survey(config: AgentConfig, procfs: Procfs) -> Survey:
+    """Match every process as the installed agent would. Only the process of this command is left out."""
+    matcher, near_misses = Matcher(config), NearMisses(config)
+    # Its ancestors are not left out: the owner's program may be the terminal in which this command runs.
+    running = procfs.itself()
+    itself = Itself(pid=running.pid, family=frozenset(one for one in running.family if one[0] == running.pid))
+    processes = unreadable = 0
+    found, hanging, jobs = [], [], []
+    for pid in _pids(procfs):
+        # Processes that hang reach their deadlines together.
+        jobs.append(Job(functools.partial(_examine, procfs, pid, matcher, itself)))
+        jobs[-1].wait(PATIENCE)
+    for facts, answer in filter(None, map(Job.result, jobs)):
+        hanging += [facts.pid] * facts.hangs
+        processes += 1
+        unreadable += facts.exe is None and not facts.is_kernel_thread and not facts.is_dead
+        near = near_misses.of(facts, itself) if isinstance(answer, Miss) else answer
+        if near is not None:
+            found.append(Found(facts, near, details_of(facts.pid, procfs.root)))
+    return Survey(processes, unreadable, tuple(sorted(found, key=_order)), tuple(hanging))
+
+
+def _pids(procfs: Procfs) -> list[int]:
+    try:
+        if pids := procfs.pids():
+            return pids
+        why: str | None = "there are no processes in it"
+    except (OSError, ValueError) as error:
+        why = error.strerror if isinstance(error, OSError) else str(error)
+    raise click.ClickException(f"--proc-root {procfs.root}: {why}; name a folder where proc is mounted")
+
+
+def _examine(
+    procfs: Procfs, pid: int, matcher: Matcher, itself: Itself
+) -> tuple[ProcessFacts, MatchResult] | None:
+    examined = None
+    for reading in range(_READINGS):
+        if reading:
+            time.sleep(_BETWEEN_READINGS)
+        facts = procfs.read(pid)
+        if facts is None:
+            return None
+        facts = procfs.with_links(facts, matcher)
+        examined = facts, matcher.match(facts, itself)
+        if not isinstance(examined[1], Undecided):
+            break
+    return examined
+
+
+def _order(process: Found) -> tuple[bool, bool, int]:
+    """Return the sort key: first the processes that fire, then the near misses."""
+    return not isinstance(process.answer, Hit), not isinstance(process.answer, NearMiss), process.facts.pid
+
+
+def _table(surveyed: Survey) -> Iterator[str]:
+    if not surveyed.found:
+        return
+    rows = [("PID", "COMM", "ANSWER", "PATTERN", "FIELD", "EXECUTABLE", "USER", "STARTED")]
+    for each in surveyed.found:
+        facts = each.facts
+        exe = _text(facts.exe) if facts.exe is not None else "?"
+        more = (each.details.user, format_instant(each.details.started)) if each.details else ("-", "-")
+        rows.append((str(facts.pid), _text(facts.comm), *_told(each.answer), exe, *more))
+    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+    for row in rows:
+        yield "  ".join(map(str.ljust, row, widths)).rstrip()
+    yield ""
+
+
+def _told(answer: Hit | NearMiss | Undecided) -> tuple[str, str, str]:
+    match answer:
+        case Hit(pattern, field):
+            return "fires", _text(pattern), field.value
+        case NearMiss(pattern, why):
+            return f"near miss: {why.value}", _text(pattern), "-"
+        case Undecided():
+            return "undecided", "-", "-"
+
+
+def _notes(config: str, settings: AgentConfig, surveyed: Survey) -> Iterator[str]:
+    fires = sum(isinstance(each.answer, Hit) for each in surveyed.found)
+    near = sum(isinstance(each.answer, NearMiss) for each in surveyed.found)
+    yield (
+        f"{counted(surveyed.processes, 'process', 'processes')}: {counted(fires, 'fires', 'fire')}, "
+        f"{counted(near, 'near miss', 'near misses')}."
+    )
+    if not settings.armed:
+        yield f"Nothing can fire: {config} names no program to look for."
+    yield from (f"Warning: {text}." for text in config_mistakes(settings))
+    if surveyed.unreadable:
+        yield (
+            f"The executable of {counted(surveyed.unreadable, 'process', 'processes')} may not be read; "
+            f"root, or CAP_SYS_PTRACE, sees more."
+        )
+    if surveyed.hanging:
+        count = counted(len(surveyed.hanging), "process", "processes")
+        yield (
+            f"A read hangs, so only the name counts for {count}, such as {surveyed.hanging[0]}; "
+            "check the host's network mounts."
+        )
+    if surveyed.found and not HAS_PSUTIL:
+        yield f"psutil is not installed; to see user and start, {how_to_install('agent')}."
+
+
+def _as_json(config: str, settings: AgentConfig, surveyed: Survey) -> dict[str, Any]:
+    return {
+        "config": config,
+        "armed": settings.armed,
+        "processes": surveyed.processes,
+        "unreadable": surveyed.unreadable,
+        "hanging": list(surveyed.hanging),
+        "fires": [
+            {**_process(each), "pattern": each.answer.pattern, "field": each.answer.field.value}
+            for each in surveyed.found
+            if isinstance(each.answer, Hit)
+        ],
+        "nearMisses": [
+            {**_process(each), "pattern": each.answer.pattern, "why": each.answer.why.value}
+            for each in surveyed.found
+            if isinstance(each.answer, NearMiss)
+        ],
+        "undecided": [_process(each) for each in surveyed.found if isinstance(each.answer, Undecided)],
+    }
+
+
+def _process(process: Found) -> dict[str, Any]:
+    facts, details = process.facts, process.details
+    return {
+        "pid": facts.pid,
+        "comm": _text(facts.comm),
+        "exe": None if facts.exe is None else _text(facts.exe),
+        "user": details and details.user,
+        "started": details and format_instant(details.started),
+    }
+
+
+def _text(name: bytes | str) -> str:
+    """Return a name that a terminal can show: a program may have control characters in its name."""
+    text = name.decode("utf-8", "backslashreplace") if isinstance(name, bytes) else name
+    return "".join(each if each.isprintable() else ascii(each)[1:-1] for each in text)

@@ -1,0 +1,149 @@
+"""`5spot-agent owner-first`: its unit runs it to give the owner's processes precedence over pods."""
+
+import functools
+import signal
+import time
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import Final
+
+import click
+
+from fivespot.adapters.node.memory import MemoryLimits
+from fivespot.adapters.node.state_files import DAMAGE
+from fivespot.adapters.node.sysctls import Sysctls
+from fivespot.adapters.node.systemd import notify_ready
+from fivespot.adapters.node.weights import NO_LIMIT, STATE, Weights, in_force
+from fivespot.adapters.options import setting
+from fivespot.agent.commands.status_and_request import SOCKET
+from fivespot.agent.telemetry import Telemetry
+from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME
+from fivespot.core.agent.resources.weights import OWNER_GROUP, PODS_GROUPS, Party, Values
+from fivespot.core.errors import FivespotError
+
+_INTERVAL: Final = 2.0
+"""Seconds between two readings of the weights. The kubelet writes its own weight each time that it starts."""
+_STOP: Final = frozenset({signal.SIGTERM, signal.SIGINT, signal.SIGHUP})
+
+
+@click.command("owner-first")
+@setting(
+    "--pods-cgroup",
+    multiple=True,
+    default=PODS_GROUPS,
+    envvar="FIVESPOT_PODS_CGROUP",
+    metavar="GROUP",
+    help="Control group that has all pods. If the kubelet has a cgroupRoot, name that.",
+)
+@setting(
+    "--owner-cgroup",
+    default=OWNER_GROUP,
+    envvar="FIVESPOT_OWNER_CGROUP",
+    metavar="GROUP",
+    help="Control group that has the owner's processes.",
+)
+@setting(
+    "--state-dir",
+    type=click.Path(file_okay=False, path_type=Path),
+    default=STATE,
+    metavar="DIR",
+    help="Folder in which the original values are kept.",
+)
+@setting(
+    "--own-pods",
+    type=click.Path(readable=False, path_type=Path),
+    default=SOCKET.with_name(OWN_PODS_NAME),
+    metavar="FILE",
+    help="File beside the agent's socket, in which it names the pods of DaemonSets.",
+)
+@setting(
+    "--sysctl-root",
+    type=click.Path(exists=True, file_okay=False, path_type=Path),
+    default="/",
+    metavar="DIR",
+    help="Folder with the /proc and /etc from which the sysctls are restored.",
+)
+@click.option("--restore", is_flag=True, help="Only restore the values that a killed run has left, and exit.")
+def command(
+    pods_cgroup: Sequence[str],
+    owner_cgroup: str,
+    state_dir: Path,
+    own_pods: Path,
+    sysctl_root: Path,
+    *,
+    restore: bool,
+) -> None:
+    """Give the owner's processes precedence over pods.
+
+    The command keeps the weights of their control groups set, limits the pods to the memory that the rest of
+    the host leaves, and keeps the owner out of swap. It restores all three when it ends. When the kubelet has
+    gone, it restores the sysctls that the kubelet has changed. It pauses nothing, and needs no network.
+    `install --owner-first` runs it as a service.
+    """
+    pods = [group.strip("/") for group in pods_cgroup]
+    groups = dict.fromkeys(pods, Party.PODS) | {owner_cgroup.strip("/"): Party.OWNER}
+    telemetry = Telemetry(as_json=False)
+    DAMAGE.write = functools.partial(telemetry.log, "warning")
+    # A signal must not interrupt a change.
+    signal.pthread_sigmask(signal.SIG_BLOCK, _STOP)
+    try:
+        state_dir.mkdir(exist_ok=True)
+        weights, limits = Weights(groups, state_dir), MemoryLimits(groups, state_dir, own_pods)
+        sysctls = Sysctls(state_dir, sysctl_root)
+        notify_ready()
+        due = 0.0
+        while not restore:
+            is_due = time.monotonic() >= due
+            if is_due or limits.is_outdated():
+                said = limits.words
+                _hold("memory", limits.hold, telemetry)
+                if limits.words != said:
+                    telemetry.log("info", f"memory: {limits.words or 'enough for the pods'}")
+            if is_due:
+                due = time.monotonic() + _INTERVAL
+                if _hold("weights", weights.hold, telemetry):
+                    _report_waiting(state_dir, pods_cgroup, telemetry)
+                _hold("sysctls", sysctls.hold, telemetry)
+            received = signal.sigtimedwait(_STOP, max(min(limits.pause, due - time.monotonic()), 0))
+            restore = received is not None and received.si_signo in _STOP
+        last = functools.partial(sysctls.restore, pods_run=weights.pods_run())
+        _restore([weights.restore, limits.restore, last], telemetry)
+    except OSError as error:
+        raise FivespotError(f"{error.filename}: {error.strerror}; run this as root, on the host") from None
+
+
+def _hold(part: str, hold: Callable[[], Values], telemetry: Telemetry) -> bool:
+    """Run one step, log its changes or its problem, and return whether it has worked."""
+    try:
+        _log(hold(), telemetry)
+    except FivespotError as error:
+        telemetry.problem(part, str(error))
+        return False
+    telemetry.problem(part, "")
+    return True
+
+
+def _report_waiting(state: Path, pods: Sequence[str], telemetry: Telemetry) -> None:
+    waiting = (
+        f"waiting for the control group {' or '.join(pods)}; if the pods are in another one, "
+        "set --pods-cgroup"
+    )
+    found = in_force(state) or (state / NO_LIMIT).is_file()
+    telemetry.problem("control group", "" if found else waiting, level="info")
+
+
+def _restore(steps: Sequence[Callable[[], Values]], telemetry: Telemetry) -> None:
+    """Run all steps, also after a refusal. Then raise FivespotError if there was one."""
+    problems = []
+    for step in steps:
+        try:
+            _log(step(), telemetry)
+        except FivespotError as error:
+            problems.append(str(error))
+    if problems:
+        raise FivespotError("; ".join(problems))
+
+
+def _log(written: Values, telemetry: Telemetry) -> None:
+    for key, value in written.items():
+        telemetry.log("info", f"set {key.name} of {key.group} to {'its default' if value is None else value}")

@@ -1,0 +1,100 @@
+"""`5spot-agent status` and `request`. They ask the running agent: only it has credentials."""
+
+import json
+import math
+import sys
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Final
+
+import click
+
+from fivespot.adapters.node import local_socket
+from fivespot.adapters.node.procfs import Procfs
+from fivespot.adapters.options import setting
+from fivespot.agent.commands.options import proc_root_option
+from fivespot.agent.daemon.answers import CANCEL, KEEP, REQUEST, STATUS
+from fivespot.core.agent.owner.keeping import why_not_until
+from fivespot.core.agent.owner.status import LAST_RESORT
+from fivespot.core.errors import InvalidSpec
+
+SOCKET: Final = Path("/run/5spot/agent.sock")
+_BUSY: Final = "The agent runs, but has not answered in time. Try again, with sudo if you can."
+
+socket_option = setting(
+    "--socket",
+    type=click.Path(path_type=Path),
+    default=SOCKET,
+    envvar="FIVESPOT_AGENT_SOCKET",
+    metavar="FILE",
+    help="Socket on which the running agent answers `status` and `request`.",
+)
+
+
+@click.command("status", short_help="Say whether this machine is lent, and why.")
+@socket_option
+@proc_root_option
+def status_command(socket: Path, proc_root: str) -> None:
+    """Say whether this machine is lent, why, and what gives it back.
+
+    Every user may ask. The exit status is 1 if no agent answers.
+    """
+    _ask(socket, STATUS, Procfs(proc_root))
+
+
+@click.command("request")
+@click.option(
+    "--until",
+    metavar="TIME",
+    help="Also keep the machine until this local time, such as 08:00, monday or 3h; at most a week. "
+    "Only for a machine that stays in its cluster.",
+)
+@click.option("--cancel", is_flag=True, help="Take back an earlier --until.")
+@socket_option
+@proc_root_option
+def request_command(until: str | None, socket: Path, proc_root: str, *, cancel: bool) -> None:
+    """Ask for this machine back now, or keep it for a while.
+
+    This is for the user who is logged in at the machine's screen, for root, and for the group that
+    `request_group` in the configuration names (by default fivespot). Only root and that group may shorten
+    or cancel the --until of another user.
+
+    The exit status is 0 if the cluster has the request. Without --until, it is also 0 if the machine is
+    not lent.
+    """
+    if until is not None and cancel:
+        raise click.UsageError("--cancel takes back what --until asks for; give only one")
+    question = CANCEL if cancel else REQUEST if until is None else b"%s %d" % (KEEP, _seconds_of(until))
+    _ask(socket, question, Procfs(proc_root))
+
+
+def _seconds_of(text: str) -> int:
+    """Return the Unix seconds of --until. The running agent may have another time zone than its caller."""
+    from fivespot.core.typed_time import parse_time  # noqa: PLC0415 - saves memory in `run`
+
+    now = datetime.now(UTC)
+    try:
+        until = parse_time(text).resolve_on_host(now)
+        problem = why_not_until(until, now)
+    except InvalidSpec as error:
+        problem = error.remedy
+    except ImportError:
+        problem = "this agent knows no names of time zones; write the local time"
+    if problem:
+        raise click.UsageError(f"--until is {text!r}: {problem}")
+    return math.floor(until.timestamp())
+
+
+def _ask(path: Path, question: bytes, procfs: Procfs) -> None:
+    try:
+        ok, lines = json.loads(local_socket.ask(path, question))
+    except TimeoutError:
+        ok, lines = False, [_BUSY, LAST_RESORT]
+    except (OSError, ValueError):
+        ok, lines = False, [f"No agent answers at {path}, so your programs may not give this machine back."]
+        if procfs.kubernetes_process():
+            lines += ["It is probably lent: Kubernetes runs on it.", LAST_RESORT]
+        else:
+            lines += ["It is probably not lent: Kubernetes was not found among its programs."]
+    click.echo("\n".join(lines), err=not ok and question != STATUS)
+    sys.exit(0 if ok else 1)

@@ -1,0 +1,1 @@
+"""Reads the agent's configuration: from a file, its Node, or a ConfigMap."""

@@ -1,0 +1,125 @@
+"""The configuration that the controller writes for one Node's agent: a ConfigMap in that Node's cluster."""
+
+import json
+import time
+from collections.abc import Callable, Generator
+from contextlib import closing
+from http.client import HTTPResponse
+from random import Random
+from typing import Final, NoReturn
+from urllib.parse import quote
+
+import attrs
+
+from fivespot.adapters.kube.client.backoff import STREAM
+from fivespot.adapters.kube.client.errors import ApiError, ApiRequest
+from fivespot.agent.kube.access import Access, NoAccess
+from fivespot.agent.kube.client import ApiClient
+from fivespot.agent.telemetry import Telemetry
+from fivespot.core.agent.config.config_map import text_in
+from fivespot.core.agent.config.file import InvalidConfig, parse
+from fivespot.core.names import AGENT_CONFIG_KEY, AGENT_CONFIG_PREFIX, OWNER_FIRST_KEY, SYSTEM_NAMESPACE
+from fivespot.core.protocol.duties import AGENT_FIELDS
+
+_WATCH: Final = 60
+"""Seconds that a watch lasts."""
+_PAUSE: Final = 1.0
+"""Seconds between two readings, however fast the ConfigMap changes."""
+
+
+@attrs.frozen
+class HostSetup:
+    """What the controller wants on a host: the text of `reclaim.toml`, and `spec.reclaim.ownerFirst`."""
+
+    text: bytes
+    owner_first: bool
+
+
+def configurations(
+    access: Callable[[], Access], node: str, telemetry: Telemetry
+) -> Generator[bytes, None, None]:
+    """Yield the texts of `host_setups`, for an agent that installs nothing on its host."""
+    owner_first = False
+    with closing(host_setups(access, node, telemetry)) as setups:
+        for setup in setups:
+            if setup.owner_first and not owner_first:
+                telemetry.log(
+                    "warning",
+                    "spec.reclaim.ownerFirst has no effect: "
+                    "an agent in a pod cannot set the weights of its host; use deploy/node-agent",
+                )
+            owner_first = setup.owner_first
+            yield setup.text
+
+
+def host_setups(
+    access: Callable[[], Access], node: str, telemetry: Telemetry
+) -> Generator[HostSetup, None, NoReturn]:
+    """Yield the configuration for the agent of a Node after each change, and once a minute.
+
+    In an outage, and after a change that is not valid, it yields the previous configuration, so that the
+    caller keeps repairing. Without a ConfigMap it yields nothing: the controller may be removing the agent.
+    """
+    last: HostSetup | None = None
+    failures, random = 0, Random()  # noqa: S311 - for the jitter of retries
+    with closing(_ConfigMap(access, node)) as source:
+        while True:
+            try:
+                version, setup = source.read()
+                problem = _problem(setup.text)
+                telemetry.problem("ConfigMap", problem and f"{source.name}{problem}", level="warning")
+                if not problem:
+                    last = setup
+                elif not setup.text:
+                    last = None
+                if last is not None:
+                    yield last
+                source.wait_for_change(version)
+                failures = 0
+                time.sleep(_PAUSE)
+            except (ApiError, NoAccess) as error:
+                failures += 1
+                telemetry.problem("ConfigMap", str(error))
+                if last is not None:
+                    yield last
+                time.sleep(STREAM.delay(failures, random))
+
+
+def _problem(text: bytes) -> str:
+    if not text:
+        return (
+            f" has no key {AGENT_CONFIG_KEY}, or does not exist; "
+            f"the controller writes it for machines with {AGENT_FIELDS}"
+        )
+    try:
+        parse(text)
+    except InvalidConfig as error:
+        return f", {error}; the previous configuration stays in force"
+    return ""
+
+
+class _ConfigMap(ApiClient):
+    """One ConfigMap. It is listed by name: only a list has the version from which a watch misses nothing."""
+
+    def __init__(self, access: Callable[[], Access], node: str) -> None:
+        super().__init__(access, seconds=_WATCH + 10)
+        self._object = (SYSTEM_NAMESPACE, f"{AGENT_CONFIG_PREFIX}{node}")
+        self.name = f"ConfigMap {'/'.join(self._object)}"
+        selector = quote(f"metadata.name={self._object[1]}")
+        self._path = f"/api/v1/namespaces/{SYSTEM_NAMESPACE}/configmaps?fieldSelector={selector}"
+
+    def read(self) -> tuple[str, HostSetup]:
+        """Return the version of the list, and the configuration."""
+        return self.request(ApiRequest("list", "configmaps", *self._object), self._path, _configuration)
+
+    def wait_for_change(self, version: str) -> None:
+        """Return when the ConfigMap changes, and after a minute."""
+        path = f"{self._path}&watch=true&resourceVersion={version}&timeoutSeconds={_WATCH}"
+        self.request(ApiRequest("watch", "configmaps", *self._object), path, HTTPResponse.readline)
+
+
+def _configuration(response: HTTPResponse) -> tuple[str, HostSetup]:
+    listed = json.load(response)
+    data = (listed["items"] and listed["items"][0].get("data")) or {}
+    setup = HostSetup(text_in(data).encode(), data.get(OWNER_FIRST_KEY) == "true")
+    return listed["metadata"]["resourceVersion"], setup

@@ -1,0 +1,1 @@
+"""Notice what happens on the host, and send events. They decide nothing."""

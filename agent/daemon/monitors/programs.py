@@ -1,0 +1,199 @@
+"""Matches single processes for the watcher, and remembers those that count."""
+
+import functools
+import math
+import time
+from collections.abc import Callable
+from datetime import UTC, datetime
+from typing import Final, NamedTuple
+
+import attrs
+
+from fivespot.adapters.node.proc_files import LIMIT_OLD
+from fivespot.adapters.node.procfs import Examined, Procfs
+from fivespot.adapters.node.workers import MAX_WORKERS, PATIENCE, Job, waiting
+from fivespot.agent.telemetry import Telemetry
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.matching.lasting import Earlier
+from fivespot.core.agent.matching.match import Hit, Matcher, Miss, Undecided
+from fivespot.core.agent.matching.process import Exclusion, ProcessFacts
+from fivespot.core.agent.matching.scans import Scan, next_scan
+from fivespot.core.protocol.request import reason_of_program
+from fivespot.core.text import one_line
+
+_MAX_LOGGED: Final = 50
+"""Hanging processes that get a line. With more, the arguments of most other processes are unread, too."""
+_PAUSE: Final = 0.05
+"""Seconds for which a scan rests after its first report. The thread that sends it needs the interpreter."""
+_TOO_MANY: Final = "many reads hang, so the arguments of other processes are unread; check the network mounts"
+_BY_ARGUMENTS: Final = (Miss(Exclusion.EXCEPTION), Miss(Exclusion.SYSTEM_JOB))
+
+
+@attrs.define
+class _Counted:
+    """A process that matches. `earlier` is None if the hit was a guess, because a read hung."""
+
+    started: int
+    earlier: Earlier | None = None
+    reported: bool = False
+
+
+class _Reading(NamedTuple):
+    """The job that reads one process, with the matcher and the process's record at its start."""
+
+    job: Job[Examined | None]
+    pid: int
+    announced: bool
+    matcher: Matcher
+    counted: _Counted | None
+
+
+class Programs:
+    """The processes of the host, as far as they match. Only `any_runs` may wait for a read that is late.
+
+    `report` takes a match's reason and executable. If it returns False, the next scan calls it again.
+    """
+
+    def __init__(
+        self, procfs: Procfs, config: AgentConfig, telemetry: Telemetry, report: Callable[[str, str], bool]
+    ) -> None:
+        self._procfs, self._telemetry, self._report = procfs, telemetry, report
+        self._itself, self._matcher = procfs.itself(), Matcher(config)
+        self._scan = Scan()
+        self._unread: list[int] = []
+        """The pids that the current scan still has to match."""
+        self._paused_until = 0.0
+        self._late: list[_Reading] = []
+        self._counted: dict[int, _Counted] = {}
+        self._undecided: set[int] = set()
+        self._hanging: dict[int, int] = {}
+        """The start of each process of which a read has hung."""
+        self._spared: dict[int, tuple[int, bytes]] = {}
+        """The start and name of each process that its arguments spare. A later hang leaves no doubt."""
+
+    @property
+    def has_unread(self) -> bool:
+        """Whether `proceed` would read a process of the scan."""
+        return bool(self._unread) and len(self._late) < MAX_WORKERS and time.monotonic() >= self._paused_until
+
+    @property
+    def is_done(self) -> bool:
+        """Whether every process of the scan, and every announced one, has been matched."""
+        return not (self._unread or self._late)
+
+    @property
+    def waits_since(self) -> float:
+        """The monotonic time at which the oldest unfinished reading began. Any thread may ask."""
+        return min((it.job.begun for it in self._late), default=math.inf)
+
+    @property
+    def problem(self) -> str:
+        """Why a listed program may run unnoticed; empty if none can."""
+        return _TOO_MANY * (waiting() >= LIMIT_OLD)
+
+    def use(self, config: AgentConfig) -> None:
+        """Take another list. A process no longer counts by an entry that this list lacks."""
+        before, self._matcher = self._matcher, Matcher(config)
+        self._counted = {
+            pid: it
+            for pid, it in self._counted.items()
+            if not it.earlier or before.entries_of(it.earlier.hit) <= self._matcher.entries_of(it.earlier.hit)
+        }
+
+    def report_again(self) -> None:
+        """Let the next scan report the processes that are reported already."""
+        for counted in self._counted.values():
+            counted.reported = False
+
+    def begin_scan(self, *, whole: bool) -> None:
+        """Begin a scan of all processes, or of those that are due. It includes the rest of the last one."""
+        self._scan = scan = next_scan(self._scan, self._procfs.pids())
+        self._counted = {pid: it for pid, it in self._counted.items() if pid in scan.listed}
+        self._hanging = {pid: it for pid, it in self._hanging.items() if pid in scan.listed}
+        self._spared = {pid: it for pid, it in self._spared.items() if pid in scan.listed}
+        due = scan.listed if whole else scan.due.union(self._unread, self._counted, self._undecided)
+        self._unread, self._undecided = sorted(due), set()
+        self._paused_until = 0.0
+
+    def proceed(self) -> None:
+        """Take the results that were late, and match one process of the scan."""
+        for reading in [it for it in self._late if it.job.wait(0)]:
+            self._late = [it for it in self._late if it is not reading]
+            self._take(reading)
+        if self.has_unread:
+            self.examine(self._unread.pop(), announced=False)
+
+    def examine(self, pid: int, *, announced: bool) -> None:
+        """Match one process, and report it if it is new. If its read is late, `proceed` does that."""
+        counted = self._counted.get(pid)
+        earlier = counted.earlier if counted else None
+        examine = functools.partial(
+            self._procfs.examine, pid, self._matcher, self._itself, announced=announced, earlier=earlier
+        )
+        reading = _Reading(Job(examine), pid, announced, self._matcher, counted)
+        if reading.job.wait(PATIENCE):
+            self._take(reading)
+        else:
+            self._late = [*self._late, reading]
+
+    def any_runs(self) -> bool:
+        """Return whether a process that counts has not ended. One is enough, and a browser has dozens."""
+        while self._counted:
+            pid, counted = next(iter(self._counted.items()))
+            if self._procfs.runs(pid, counted.started):
+                return True
+            del self._counted[pid]
+        return False
+
+    def _take(self, reading: _Reading) -> None:
+        if reading.matcher is not self._matcher:
+            self.examine(reading.pid, announced=reading.announced)
+            return
+        if (examined := reading.job.result()) is None:
+            return
+        facts, answer = examined
+        if facts.hangs or isinstance(answer, Undecided):
+            self._undecided.add(facts.pid)
+        if facts.hangs:
+            self._log_hang(facts)
+            if self._spared.get(facts.pid) == (facts.started, facts.comm):
+                return
+        elif answer in _BY_ARGUMENTS:
+            self._spared[facts.pid] = facts.started, facts.comm
+        else:
+            self._spared.pop(facts.pid, None)
+        if isinstance(answer, Hit):
+            self._count(facts, answer)
+        # A late miss may be older than the hit of the same pid.
+        elif isinstance(answer, Miss) and self._counted.get(facts.pid) is reading.counted:
+            self._counted.pop(facts.pid, None)
+
+    def _count(self, facts: ProcessFacts, hit: Hit) -> None:
+        at, counted = datetime.now(UTC), self._counted.get(facts.pid)
+        if counted is None or counted.started != facts.started:
+            counted = self._counted[facts.pid] = _Counted(facts.started)
+        if not facts.hangs and (counted.earlier is None or counted.earlier.hit != hit):
+            counted.earlier = Earlier(hit, facts.started, facts.exe, facts.comm)
+        if counted.reported or not self._report(reason_of_program(hit.pattern), hit.executable):
+            return
+        counted.reported = True
+        self._paused_until = self._paused_until or time.monotonic() + _PAUSE
+        self._telemetry.matches += 1
+        self._telemetry.log(
+            "info", f"{hit.pattern} runs", at=at, pid=facts.pid, field=hit.field.value, **_names(facts)
+        )
+
+    def _log_hang(self, facts: ProcessFacts) -> None:
+        if self._hanging.get(facts.pid) == facts.started:
+            return
+        self._hanging[facts.pid] = facts.started
+        if len(self._hanging) <= _MAX_LOGGED:
+            text = "a read hangs, so only the name of this process counts; check the host's network mounts"
+            rest = ". Further processes are not logged" * (len(self._hanging) == _MAX_LOGGED)
+            self._telemetry.log("warning", text + rest, at=None, pid=facts.pid, **_names(facts))
+
+
+def _names(facts: ProcessFacts) -> dict[str, str]:
+    """Return the fields of a log line. It has no arguments: they may hold secrets."""
+    names = {"comm": facts.comm, "exe": facts.exe or b""}
+    return {key: one_line(name.decode("utf-8", "backslashreplace")) for key, name in names.items()}

@@ -1,0 +1,1 @@
+"""The agent's credentials, and its client of the API server."""

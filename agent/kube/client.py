@@ -1,0 +1,249 @@
+"""Requests to the API server, over a connection that stays open."""
+
+import json
+import socket
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from datetime import UTC, datetime
+from email.utils import mktime_tz, parsedate_tz
+from http.client import HTTP_PORT, HTTPS_PORT, HTTPConnection, HTTPException, HTTPResponse
+from typing import Any, Final, TypeVar
+from urllib.parse import quote, urlsplit
+
+from fivespot.adapters.kube.client.config.proxy import host_and_port
+from fivespot.adapters.kube.client.config.tunnel import open_tunnel
+from fivespot.adapters.kube.client.errors import ApiRequest, Unavailable, error_of
+from fivespot.agent.kube.access import Access, NoAccess, find_access
+from fivespot.agent.kube.connecting import first_connection
+from fivespot.core.agent.node import NodeState, node_state
+from fivespot.core.agent.owner.keeping import keep_patch
+from fivespot.core.agent.resources.own_pods import own_uids
+from fivespot.core.names import AGENT_HEARTBEAT, NODE_AGENT
+from fivespot.core.protocol.heartbeat import Heartbeat
+from fivespot.core.protocol.marks import node_patch
+from fivespot.core.protocol.request import request_annotations
+
+T = TypeVar("T")
+_SECONDS: Final = 10.0
+"""For each step of a request. A request that takes longer is sent again."""
+_OPEN_SECONDS: Final = 1.0
+"""The same on a connection that was open already. After a suspend, it is dead without any sign."""
+_PATCH_SECONDS: Final = 35.0
+"""For the answer to a patch on a new connection. A webhook may take 30, and a cancelled patch is lost."""
+_OK: Final = 200
+_CONFLICT: Final = 409
+
+
+class ApiClient:
+    """Sends requests to the API server.
+
+    After each failure, or a change of the credentials' files, the next request reads them again and opens a
+    new connection. While no server answers, it alternates between the credentials and their fallback.
+
+    Args:
+        access: reads the credentials.
+        seconds: that each step of a request may take.
+    """
+
+    def __init__(self, access: Callable[[], Access], seconds: float = _SECONDS) -> None:
+        self._find_access = access
+        self._seconds = seconds
+        self._access: Access | None = None
+        self._fallback = ""
+        self._connection: _Connection | None = None
+
+    def request(
+        self,
+        asked: ApiRequest,
+        path: str,
+        decode: Callable[[HTTPResponse], T],
+        patch: Mapping[str, Any] | None = None,
+    ) -> T:
+        """Send a request, and return what `decode` makes of the answer.
+
+        Args:
+            asked: the request, for errors.
+            path: with its query.
+            decode: reads the answer. If it leaves a part of it, the connection is closed.
+            patch: a merge patch; without one, the request is a GET.
+
+        Raises:
+            ApiError: the request did not succeed.
+            NoAccess: there are no credentials.
+        """
+        access = self._current_access()
+        succeeded = False
+        try:
+            connection = self._connection = self._connection or _Connection(access, self._seconds)
+            response = connection.ask(path, patch)
+            if response.status != _OK:
+                answer = _decoded(response.read())
+                # The server works. A new connection would delay the next try.
+                succeeded = response.status == _CONFLICT
+                raise error_of(asked, response.status, answer, response.headers.get("Retry-After"))
+            result = decode(response)
+            succeeded = response.isclosed()
+        except Unavailable:
+            self._fallback = access.fallback
+            raise
+        except (OSError, HTTPException, ValueError, LookupError, TypeError, AttributeError) as error:
+            self._fallback = access.fallback
+            raise Unavailable(
+                asked, message=f"{access.context.server}: {str(error) or type(error).__name__}"
+            ) from error
+        finally:
+            if not succeeded:
+                self.close()
+        return result
+
+    def _current_access(self) -> Access:
+        if self._access is not None and self._access.outdated():
+            self.close()
+        fallback, self._fallback = self._fallback, ""
+        if fallback:
+            with suppress(NoAccess):
+                self._access = find_access(fallback)
+        self._access = self._access or self._find_access()
+        return self._access
+
+    def close(self) -> None:
+        """Close the connection, and forget the credentials."""
+        if self._connection is not None:
+            self._connection.close()
+        self._connection = self._access = None
+
+
+class NodeClient(ApiClient):
+    """Reads and annotates one Node (`core.ports.ReclaimRequester`).
+
+    Args:
+        name: of the Node; None takes it from the credentials, so it may change with each join.
+        access: reads the credentials.
+    """
+
+    def __init__(self, name: str | None, access: Callable[[], Access]) -> None:
+        super().__init__(access)
+        self._given_name = name
+        self.name = name or _host_name()
+
+    def current_name(self) -> str:
+        """Update and return `name`: as given, else that in the kubelet's certificate, or the host name.
+
+        Raises:
+            NoAccess: there are no credentials.
+        """
+        self.name = self._given_name or self._current_access().node_name or _host_name()
+        return self.name
+
+    def _path(self) -> str:
+        return f"/api/v1/nodes/{quote(self.current_name(), safe='')}"
+
+    def read(self) -> NodeState:
+        """Return the Node as it is now. Raise ApiError if that fails, NoAccess without credentials."""
+        return self._node_request("get", self._path())
+
+    def own_pods(self) -> frozenset[str]:
+        """Return the uids of the Node's own pods, from the server's cache. It fails like `read`."""
+        selector = quote(f"spec.nodeName={self.current_name()}", safe="")
+        path = f"/api/v1/pods?resourceVersion=0&fieldSelector={selector}"
+        return self.request(ApiRequest("list", "pods"), path, lambda answer: own_uids(json.load(answer)))
+
+    def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
+        """Write the request, and return the Node with it. Raise Conflict if the Node has changed."""
+        return self.patch(node_patch(node.uid, request_annotations(reason, at), node.resource_version))
+
+    def keep(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
+        """Write the end of `request --until`, and return the Node. Raise Conflict if it has changed."""
+        return self.patch(keep_patch(node, until, now))
+
+    def renew_heartbeat(self, node: NodeState, beat: Heartbeat, at: datetime) -> NodeState:
+        """Write the heartbeat, and return the Node with it. Raise Conflict if another loan may have begun."""
+        # A plain Node keeps its uid, and a late heartbeat would open it without a new scan.
+        version = node.resource_version if node.is_plain else ""
+        return self.patch(node_patch(node.uid, {AGENT_HEARTBEAT: beat.text(at)}, version))
+
+    def patch(self, patch: Mapping[str, Any], *, dry_run: bool = False) -> NodeState:
+        """Apply a merge patch, and return the Node after it.
+
+        Args:
+            patch: the patch.
+            dry_run: whether the API server only checks the patch and stores nothing.
+
+        Raises:
+            ApiError: the request did not succeed.
+            NoAccess: there are no credentials.
+        """
+        path = f"{self._path()}?fieldManager={NODE_AGENT}{'&dryRun=All' if dry_run else ''}"
+        return self._node_request("patch", path, patch)
+
+    def _node_request(self, verb: str, path: str, patch: Mapping[str, Any] | None = None) -> NodeState:
+        """Send a request; if the open connection is silent, again on a new one. Both may safely arrive."""
+        asked = ApiRequest(verb, "nodes", name=self.name)
+        if self._connection is not None and self._connection.sock is not None:
+            self._connection.sock.settimeout(_OPEN_SECONDS)
+            try:
+                return self.request(asked, path, _node, patch)
+            except Unavailable as error:
+                if not isinstance(error.__cause__, TimeoutError):
+                    raise
+        return self.request(asked, path, _node, patch)
+
+
+def _host_name() -> str:
+    """Return the kubelet's default for the name of its Node."""
+    return socket.gethostname().strip().lower()
+
+
+def _node(response: HTTPResponse) -> NodeState:
+    date = parsedate_tz(response.headers.get("Date"))
+    server_time = datetime.fromtimestamp(mktime_tz(date), UTC) if date else None
+    return node_state(json.load(response), server_time, datetime.now(UTC))
+
+
+class _Connection(HTTPConnection):
+    """A connection to the server of a context, with its proxy, server name and headers."""
+
+    def __init__(self, access: Access, seconds: float) -> None:
+        self.default_port = HTTPS_PORT if access.tls else HTTP_PORT
+        super().__init__(*host_and_port(access.context.server), timeout=seconds)
+        self._access, self._seconds = access, seconds
+
+    def connect(self) -> None:
+        """Open the socket; http.client calls this when it needs one."""
+        self.sock = first_connection(self._open, self._seconds)
+
+    def _open(self) -> socket.socket:
+        context, tls = self._access.context, self._access.tls
+        if context.proxy:
+            plain = open_tunnel(context.proxy, context.server, self._seconds)
+        else:
+            plain = socket.create_connection((self.host, self.port), self._seconds)
+            plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        return tls.wrap_socket(plain, server_hostname=context.tls_server_name or self.host) if tls else plain
+
+    def ask(self, path: str, patch: Mapping[str, Any] | None) -> HTTPResponse:
+        """Send a merge patch, or a GET if there is none."""
+        context, body = self._access.context, None if patch is None else json.dumps(patch).encode()
+        headers = [("Accept", "application/json"), ("User-Agent", NODE_AGENT), *context.headers]
+        if context.token:
+            headers.append(("Authorization", f"{context.scheme} {context.token}"))
+        if body:
+            headers += [("Content-Type", "application/merge-patch+json"), ("Content-Length", str(len(body)))]
+        self.putrequest("PATCH" if body else "GET", f"{urlsplit(context.server).path.rstrip('/')}{path}")
+        for name, value in headers:
+            self.putheader(name, value.encode())
+        new = self.sock is None
+        self.endheaders(body)
+        if body and new and self.sock is not None:
+            self.sock.settimeout(_PATCH_SECONDS)
+        return self.getresponse()
+
+
+def _decoded(content: bytes) -> Mapping[str, Any] | str:
+    """Return a Status, or the text of an answer that is none."""
+    text = content.decode(errors="replace")
+    try:
+        body = json.loads(text)
+    except ValueError:
+        return text
+    return body if isinstance(body, Mapping) else text

@@ -1,0 +1,1 @@
+"""Packs the agent as one archive."""

@@ -1,0 +1,100 @@
+"""What a running agent reports: log lines on standard error, /metrics and /readyz."""
+
+import json
+import sys
+from datetime import UTC, datetime
+from threading import Thread
+from typing import TextIO
+
+from fivespot._version import VERSION
+from fivespot.adapters.telemetry.health import Check, answer
+from fivespot.core.errors import FivespotError
+from fivespot.core.instant import format_instant
+from fivespot.core.text import escape_controls
+
+
+class Telemetry:
+    """The state of an agent, for people and for Prometheus. A change of a problem is logged once.
+
+    Args:
+        as_json: whether a log line is a JSON object.
+        stream: where log lines go.
+    """
+
+    def __init__(self, *, as_json: bool, stream: TextIO = sys.stderr) -> None:
+        self._as_json = as_json
+        self._stream = stream
+        self._problems: dict[str, str] = {}
+        self.detector = ""
+        self.reason = ""
+        self.matches = 0
+        self.overflows = 0
+        self.requests = 0
+
+    def log(self, level: str, message: str, *, at: datetime | None = None, **fields: object) -> None:
+        """Write one line. `at` is the time of what it reports; now by default."""
+        time = format_instant(at or datetime.now(UTC))
+        if self._as_json:
+            line = json.dumps({"timestamp": time, "level": level, "message": message, **fields}, default=str)
+        else:
+            line = " ".join([time, level, message, *(f"{name}={value}" for name, value in fields.items())])
+        self._stream.write(f"{escape_controls(line)}\n")
+        self._stream.flush()
+
+    def problem(self, part: str, problem: str, *, level: str = "error") -> None:
+        """Set what is wrong with a part of the agent; an empty text if it works."""
+        if problem != self._problems.get(part, ""):
+            self.log(level if problem else "info", problem or f"{part}: ok")
+        self._problems[part] = problem
+
+    def use_detector(self, name: str, reason: str) -> None:
+        """Set the detector in use, and the reason for it."""
+        if (name, reason) != (self.detector, self.reason):
+            self.detector, self.reason = name, reason
+            self.log("info", f"detector {name}: {reason}")
+
+    def readiness(self) -> tuple[int, str]:
+        """Return the HTTP code and the text of /readyz."""
+        code, text = answer([Check(*item) for item in self._problems.items()], verbose=True)
+        return code, f"{text.rstrip()}\ndetector {self.detector}: {self.reason}\n"
+
+    def metrics(self) -> str:
+        """Return the text of /metrics, in the format of Prometheus."""
+        labels = ",".join(
+            f"{name}={json.dumps(value, ensure_ascii=False)}"
+            for name, value in (("version", VERSION), ("detector", self.detector), ("reason", self.reason))
+        )
+        ready = int(not any(self._problems.values()))
+        return (
+            f"# TYPE fivespot_agent_info gauge\nfivespot_agent_info{{{labels}}} 1\n"
+            f"# TYPE fivespot_agent_ready gauge\nfivespot_agent_ready {ready}\n"
+            f"# TYPE fivespot_agent_matches_total counter\nfivespot_agent_matches_total {self.matches}\n"
+            f"# TYPE fivespot_agent_requests_total counter\nfivespot_agent_requests_total {self.requests}\n"
+            "# TYPE fivespot_agent_event_overflows_total counter\n"
+            f"fivespot_agent_event_overflows_total {self.overflows}\n"
+        )
+
+    def serve(self, address: str, port: int) -> None:
+        """Serve /metrics and /readyz in a thread. Raise FivespotError if the port cannot be used."""
+        from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer  # noqa: PLC0415 - saves memory
+
+        telemetry = self
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                pages = {"/metrics": lambda: (200, telemetry.metrics()), "/readyz": telemetry.readiness}
+                code, text = pages.get(self.path, lambda: (404, "there are /metrics and /readyz\n"))()
+                self.send_response(code)
+                self.send_header("Content-Type", "text/plain; charset=utf-8")
+                self.end_headers()
+                self.wfile.write(text.encode())
+
+            def log_message(self, *_: object) -> None:
+                """Log nothing: probes would fill the log."""
+
+        try:
+            server = ThreadingHTTPServer((address, port), Handler)
+        except OSError as error:
+            message = f"--metrics-port {port} on {address}: {error.strerror}; choose another port"
+            raise FivespotError(message) from None
+        Thread(target=server.serve_forever, name="metrics", daemon=True).start()
