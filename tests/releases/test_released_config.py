@@ -25,7 +25,11 @@ READ = """
 import json, sys
 from fivespot.core.agent import config
 try:
-    from fivespot.core.agent.config_map import text_in
+    if hasattr(config, "__path__"):
+        from fivespot.core.agent.config import file as config
+        from fivespot.core.agent.config.config_map import text_in
+    else:
+        from fivespot.core.agent.config_map import text_in
 except ImportError:
     text_in = lambda data: data["reclaim.toml"]
 assert ".zip" in config.__file__

@@ -38,8 +38,9 @@ HEADINGS = {
     "161a7c0": ("../CHANGELOG.md", "Back to the first release"),
     "3cd6df6": ("../CHANGELOG.md", "Back to 0.1.0"),
     "16b439c": ("../CHANGELOG.md", "Back to 0.2.0"),
-    "a92d013": ("upgrading.md", "Back to 0.3.0"),
+    "a92d013": ("../CHANGELOG.md", "Back to 0.3.0"),
     "02f304d": ("upgrading.md", "Back to 0.4.0"),
+    "18803d0": ("upgrading.md", "Back to 0.5.0"),
 }
 """Page and heading of the steps that lead from the successor of a release back to it."""
 

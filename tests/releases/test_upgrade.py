@@ -16,13 +16,16 @@ from fivespot.core import Fleet
 from fivespot.core.names import (
     AGENT_CONFIG,
     AGENT_TAINT,
+    HAS_PODS,
     HOURS_LEFT,
     LEAVES_AT,
     LENT,
     LENT_SINCE,
+    ON_LOAD,
     RECLAIM_RELEASE,
     SKIP_REMEDIATION,
     STAYS,
+    WAKE_AT,
 )
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.selection import Selection
@@ -77,7 +80,20 @@ SINCE_02F304D = {
     "plain-kept": "Inactive",
     "plain-taken": "Disabled",
 }
-ADDED = {FIRST: PHASES, "16b439c": SINCE_16B439C, "a92d013": SINCE_A92D013, "02f304d": SINCE_02F304D}
+SINCE_18803D0 = {
+    "plain-staying": "Active",
+    "plain-waking": "Inactive",
+    "plain-occupied": "Inactive",
+    "plain-server": "Active",
+    "plain-busy": "Disabled",
+}
+ADDED = {
+    FIRST: PHASES,
+    "16b439c": SINCE_16B439C,
+    "a92d013": SINCE_A92D013,
+    "02f304d": SINCE_02F304D,
+    "18803d0": SINCE_18803D0,
+}
 """The machines that each release has added to the story, with their phases."""
 
 
@@ -177,7 +193,7 @@ def test_join_and_drain_finish_after_an_upgrade(release: str) -> None:
         async with upgraded(release, clock) as here:
             here.others.joins = True
             here.others.look_again()
-            here.budget("web", 3)
+            here.budget("web", 9)
             await here.rest(120)
             assert _phases(here) == PHASES | {"pending": "Active", "draining": "Inactive"}
             protected = [item["metadata"]["name"] for item in objects_of(release) if item["kind"] == "Pod"]
@@ -233,16 +249,18 @@ def test_plain_nodes_go_on_after_an_upgrade(release: str) -> None:
     async def story(clock: VirtualClock) -> None:
         async with upgraded(release, clock) as here:
             nodes, recorded = _plain_nodes(here), PLAIN_NODES.keys() & _stored_phases(release)
-            assert _open(nodes) == {"plain-open", "plain-own", "plain-opening", "plain-away"} & recorded
+            active = {name for name in recorded if _stored_phases(release)[name] == "Active"}
+            assert _open(nodes) == active | {"plain-opening"}
             for name in _open(nodes) | {"plain-draining"}:
                 assert nodes[name]["metadata"]["annotations"][LENT_SINCE] == since[name]
-            here.budget("web", 3)
+            here.budget("web", 9)
             closed = recorded - _open(nodes)
             for name in _open(nodes) | closed:
                 refer_to(here, name, "open" if name in closed else "closed")
             await here.rest(120)
             nodes = _plain_nodes(here)
-            assert _open(nodes) == {"plain-closed", "plain-draining", "plain-cordoned", "plain-visited"}
+            opened = {"plain-closed", "plain-draining", "plain-cordoned", "plain-visited"}
+            assert _open(nodes) == opened | ({"plain-waking", "plain-occupied"} & recorded)
             cordoned = {name for name in _open(nodes) if nodes[name]["spec"].get("unschedulable")}
             assert (cordoned, "job-1" in here.evicted()) == ({"plain-cordoned"}, True)
             release_at = here.status("plain-held")["reclaim"]["observedAt"]
@@ -273,6 +291,25 @@ def test_owner_keeps_the_host_until_its_stored_end(release: str) -> None:
             await here.rest(60)
             assert are_open() >= {*kept}
 
+    run_virtually(story)
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize("release", _since("18803d0"))
+def test_marks_stay_and_hold_for_load_ends(release: str) -> None:
+    async def story(clock: VirtualClock) -> None:
+        async with upgraded(release, clock) as here:
+            for name, key in {
+                "plain-waking": WAKE_AT,
+                "plain-server": ON_LOAD,
+                "plain-occupied": HAS_PODS,
+            }.items():
+                assert here.node(name)["metadata"]["annotations"][key] == before[name]["annotations"][key]
+            assert here.node("plain-staying")["metadata"]["labels"] == before["plain-staying"]["labels"]
+            await answer_away(here, "plain-busy")
+            assert "plain-busy" in _open(_plain_nodes(here))
+
+    before = {it["metadata"]["name"]: it["metadata"] for it in objects_of(release) if it["kind"] == "Node"}
     run_virtually(story)
 
 

@@ -12,7 +12,7 @@ from fivespot.cli.commands.override import replace_override
 from fivespot.core.decision.want.override import Override
 from fivespot.core.instant import format_instant
 from fivespot.core.names import KEPT_UNTIL, SYSTEM_NAMESPACE
-from fivespot.core.protocol.duties import KEEP_AWAKE
+from fivespot.core.protocol.duties import KEEP_AWAKE, LOAD
 from fivespot.core.protocol.request import KEEP_REASON, request_annotations
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.keeping_out import kill_switch_change
@@ -28,13 +28,17 @@ from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 GROUP = "spotschedules.5spot.finos.org/v1alpha1"
 LEFT_OUT = ("CustomResourceDefinition", "Namespace", "Cluster", "Secret", "Event", "Lease")
-NOONS = {"timezone": "UTC", "windows": [{"days": ["mon-sun"], "start": "11:00", "end": "13:00"}]}
+WINDOWS = {"noons": ("11:00", "13:00"), "days": ("09:00", "17:00"), "evenings": ("19:00", "23:00")}
+DAILY = {
+    name: {"timezone": "UTC", "windows": [{"days": ["mon-sun"], "start": start, "end": end}]}
+    for name, (start, end) in WINDOWS.items()
+}
 PROVIDERS = {
     "open": ("ManualSpotSchedule", {"active": True}),
     "closing": ("ManualSpotSchedule", {"active": True}),
     "closed": ("ManualSpotSchedule", {"active": False}),
     "idle": ("PrometheusSpotSchedule", {"query": "sum(load) < bool 1", "for": "0s"}),
-    "noons": ("TimeBasedSpotSchedule", NOONS),
+    **{name: ("TimeBasedSpotSchedule", spec) for name, spec in DAILY.items()},
 }
 TAINT = {"key": "lent", "value": "yes", "effect": "NoSchedule"}
 JAVA = {"killIfCommands": ["java"]}
@@ -53,6 +57,7 @@ MACHINES = {
 }
 GAME = {"killIfCommands": [PROGRAM]}
 AWAY_FOR = GAME | {"reclaim": {"awayFor": "10m"}}
+ON_LOAD = GAME | {"reclaim": {"awayFor": "10m", "onLoad": "500m"}}
 KEPT_END = NOON.replace(hour=18)
 PLAIN_NODES = {
     "plain-closed": ("closed", GAME),
@@ -71,6 +76,11 @@ PLAIN_NODES = {
     "plain-away": ("open", GAME | {"reclaim": {"awayFor": "10m", "keepAwake": True}}),
     "plain-kept": ("closed", GAME),
     "plain-taken": ("open", GAME),
+    "plain-staying": ("days", {"notice": "10m"}),
+    "plain-waking": ("evenings", GAME | {"reclaim": {"keepAwake": True, "wakeUp": True}}),
+    "plain-occupied": ("closed", GAME | {"nodeDrainTimeout": "1h"}),
+    "plain-server": ("open", ON_LOAD),
+    "plain-busy": ("open", ON_LOAD),
     "plain-opening": ("open", GAME),
 }
 
@@ -141,13 +151,15 @@ async def answer_away(here: Lab, *names: str) -> None:
     """Report for 10 seconds that the owners are away. The first answer begins a loan, the second opens."""
     for _ in range(2):
         for name in names:
-            here.change_node(name, annotations=_heartbeat(here, PROGRAM, *AWAY, KEEP_AWAKE.word))
+            duty = LOAD if PLAIN_NODES[name][1] is ON_LOAD else KEEP_AWAKE
+            here.change_node(name, annotations=_heartbeat(here, PROGRAM, *AWAY, duty.word))
         await here.rest(5)
 
 
 async def _owners_come_and_go(here: Lab) -> None:
-    """Do in 60 seconds what owners do with `awayFor` and `request --until`."""
-    await answer_away(here, "plain-played", "plain-away")
+    """Do in 60 seconds what owners do with `awayFor`, `onLoad` and `request --until`."""
+    await answer_away(here, "plain-played", "plain-away", "plain-server", "plain-busy")
+    here.change_node("plain-busy", annotations=_request(here, f"{LOAD.reason}: busy"))
     for name in ("plain-played", "plain-away"):
         here.change_node(name, annotations=_request(here, f"process-match: {PROGRAM}"))
     kept = {KEPT_UNTIL: format_instant(KEPT_END)}
@@ -157,6 +169,7 @@ async def _owners_come_and_go(here: Lab) -> None:
     refer_to(here, "plain-kept", "open")
     for name in ("plain-played", "plain-in-use"):
         here.change_node(name, annotations=_heartbeat(here, PROGRAM, *THERE))
+    here.change_node("plain-busy", annotations=_heartbeat(here, PROGRAM, *THERE, LOAD.word))
     await answer_away(here, "plain-away")
     await here.rest(20)
 
@@ -185,6 +198,7 @@ async def _use(here: Lab) -> None:
     _add_pod(here, "web-1", "draining")
     _add_pod(here, "web-2", "plain-draining")
     _add_pod(here, "web-3", "plain-visited")
+    _add_pod(here, "web-4", "plain-occupied")
     _add_pod(here, "job-1", "plain-open")
     _add_pod(here, "job-2", "plain-asleep", grace=600)
     here.others.slow_pods.add("job-2")
