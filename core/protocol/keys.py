@@ -114,7 +114,8 @@ ON_LOAD: Final = Key(names.ON_LOAD, _ANNOTATION, _CONTROLLER, cores_in, _LEAVE,
 WANTED_UNTIL: Final = Key(names.WANTED_UNTIL, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
     "until then, the agent of a plain Node reports if the owner is away")
 HAS_PODS: Final = Key(names.HAS_PODS, _ANNOTATION, _CONTROLLER, read_closed_pods, _LEND | _LEAVE,
-    "a closed Node has pods of borrowers, so its agent writes requests as during a loan")
+    "a closed Node has pods of borrowers. `true`: its agent writes requests as during a loan; "
+    "`staying`: a pod runs on; `ending`: each pod is ending")
 AWAKE_UNTIL: Final = Key(names.AWAKE_UNTIL, _LABEL, _CONTROLLER, _unix_time, _RETURN | _LEAVE,
     "the agent of a lent Node holds the sleep lock until then, in Unix seconds")
 WAKE_AT: Final = Key(names.WAKE_AT, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,

@@ -120,14 +120,14 @@ async def test_request_ends_the_pods_of_a_closed_node(here: Lab, reclaims: bool)
     node.add_pod("upgrade", **{names.DRAIN: "skip"})
     node.cluster.add_pod("network", owner="network", kind="DaemonSet")
     await here.rest(5)
-    assert names.HAS_PODS not in node.body["metadata"]["annotations"]
+    assert node.body["metadata"]["annotations"][names.HAS_PODS] == "staying"
     node.add_pod("protected", app="protected")
     await here.rest(5)
-    assert (names.HAS_PODS in node.body["metadata"]["annotations"]) is reclaims
+    assert node.body["metadata"]["annotations"][names.HAS_PODS] == ("true" if reclaims else "staying")
     node.request()
     await here.rest(5)
     assert sorted(node.pods()) == ["network", *["protected"] * (not reclaims), "upgrade"]
-    assert names.HAS_PODS not in node.body["metadata"]["annotations"]
+    assert node.body["metadata"]["annotations"][names.HAS_PODS] == "staying"
     assert (node.is_requested, "reclaim" in here.status()) == (not reclaims, False)
 
 
@@ -165,8 +165,27 @@ async def test_end_beyond_a_week_is_lowered_on_the_node(here: Lab) -> None:
 
 
 @story_of_a_lab
-async def test_request_that_was_left_ends_no_later_pod(here: Lab) -> None:
+async def test_pods_that_keep_coming_back_cause_few_patches(here: Lab) -> None:
+    node = _closed_with_a_budget(here, reclaim={}, killSwitch=True)
+    await here.live()
+    await here.until_phase("Terminated")
+    versions = []
+    for _ in range(12):
+        node.place_pod(owner="runner")
+        await here.rest(3)
+        assert not node.pods()
+        versions.append(node.body["metadata"]["resourceVersion"])
+    assert len(set(versions[4:])) == 1
+    await here.rest(60)
+    assert names.HAS_PODS not in node.body["metadata"]["annotations"]
+
+
+@pytest.mark.parametrize("staying", [[], ["upgrade"]])
+@story_of_a_lab
+async def test_request_that_was_left_ends_no_later_pod(here: Lab, staying: list[str]) -> None:
     node = _closed_with_a_budget(here, reclaim={})
+    for name in staying:
+        node.add_pod(name, **{names.DRAIN: "skip"})
     await here.live()
     await here.until_phase("Inactive")
     async with node.server.gateway() as gateway:
@@ -175,7 +194,7 @@ async def test_request_that_was_left_ends_no_later_pod(here: Lab) -> None:
     await here.rest(600)
     node.add_pod("protected", app="protected")
     await here.rest(30)
-    assert (node.pods(), node.is_requested) == (["protected"], False)
+    assert (sorted(node.pods()), node.is_requested) == (["protected", *staying], False)
 
 
 @story_of_a_lab

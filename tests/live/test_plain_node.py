@@ -137,7 +137,7 @@ def owners_day(office: Office) -> None:
         assert is_closed(node), node
         # The agent asks for the host only if it reads the Node while the intruder runs.
         assert RECLAIM_REQUESTED not in annotations(node) or HAS_PODS in annotations(node)
-    assert HAS_PODS not in annotations(office.plane.get("node", NAME))
+    until("has-pods is gone", lambda: HAS_PODS not in annotations(office.plane.get("node", NAME)))
     assert (office.status()["phase"], office.status().get("reclaim")) == ("Inactive", None)
 
 

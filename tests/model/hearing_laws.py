@@ -96,7 +96,39 @@ def a_closed_node_tells_its_agent_of_pods(life: "Life") -> bool:
     if not life.plain or life.paused or not _has_node(life):
         return False
     may_wait = not life.lent and not _is_urgent(life) and life.view.intent.reclaim_enabled
-    return (names.HAS_PODS in life.fake.node.annotations) != (may_wait and bool(_running(life)))
+    return (_told(life) == "true") != (may_wait and bool(_running(life)))
+
+
+def _told(life: "Life") -> str | None:
+    return life.fake.node.annotations.get(names.HAS_PODS)
+
+
+def _of_borrowers(life: "Life") -> list[PodView]:
+    return [pod for pod in life.fake.pods if not pod.daemon]
+
+
+def has_pods_tells_the_truth(life: "Life") -> bool:
+    """This holds in a pause, too. The mark may outlast a pod that keeps coming back by its back-off."""
+    if not life.plain or not _has_node(life) or names.CLAIMED_BY not in life.fake.node.annotations:
+        return False
+    told, pods = _told(life), _of_borrowers(life)
+    if life.lent:
+        return False
+    if not pods:
+        lingers = told == "ending" and life.memory.drain.returning and life.wake is not None
+        return told is not None and not lingers
+    running = [pod for pod in pods if not pod.deleting]
+    spared = not life.host_is_killed and any(pod.skips_drain for pod in running)
+    if spared or (running and not _is_urgent(life)):
+        return told not in ("true", "staying")
+    return told != "ending"
+
+
+def no_loan_ends_without_a_word_of_its_pods(life: "Life", action: act.Action) -> bool:
+    """In the same patch, or the agent could read a closed Node that seems empty."""
+    if not states.ends_loan(action) or not _of_borrowers(life):
+        return False
+    return action.annotations.get(names.HAS_PODS, _told(life)) is None
 
 
 # 2. A request ends every borrower's pod
@@ -121,9 +153,9 @@ def no_request_is_removed_while_a_pod_runs(life: "Life", action: act.Action) -> 
 
 
 def _was_left(life: "Life") -> bool:
-    """Whether the request on a closed Node is older than each pod, and the Node lacks `has-pods`."""
+    """Whether the request on a closed Node is older than each pod, and the Node lacks `has-pods: true`."""
     node = life.fake.node
-    if not states.is_closed(node) or names.HAS_PODS in node.annotations or node.requested_at is None:
+    if not states.is_closed(node) or _told(life) == "true" or node.requested_at is None:
         return False
     return all(pod.arrived_at is not None and pod.arrived_at > node.requested_at for pod in _running(life))
 
@@ -177,12 +209,13 @@ def _is_early(life: "Life", announced: datetime | None) -> bool:
     return announced is not None and ((end := _last_end(life)) is None or announced < end)
 
 
-OF_ACTIONS: Final = (no_request_is_removed_while_a_pod_runs,)
+OF_ACTIONS: Final = (no_request_is_removed_while_a_pod_runs, no_loan_ends_without_a_word_of_its_pods)
 IN_CHARGE: Final = (
     a_node_has_the_list_of_its_spec,
     a_node_has_the_taints_of_its_spec,
     a_node_has_the_question_of_its_spec,
     a_closed_node_tells_its_agent_of_pods,
+    has_pods_tells_the_truth,
     no_pod_runs_beside_a_request,
     status_announces_no_early_loan,
     no_command_announces_an_early_loan,

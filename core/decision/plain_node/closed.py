@@ -9,19 +9,13 @@ from fivespot.core.decision.plain_node import pods, steps
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plan import Plan, best_effort, groups_of
 from fivespot.core.decision.records import last_node, reclaim_record
-from fivespot.core.names import HAS_PODS
 
 
 def keep_closed(context: PlainContext, node: NodeView, state: Presence, reason: str, message: str) -> Plan:
     """Return the plan. Where the taint has failed, it adds a cordon, and it ends and reports the pods."""
     urgent = pods.must_end_now(context, node)
     unwanted, may_act = pods.unwanted(context), urgent or context.paused_by is None
-    # During a pause, only a step that closes the Node can remove the mark of its pods.
-    failed = (
-        context.stripped
-        or (urgent and HAS_PODS in node.annotations)
-        or any(not pod.deleting for pod in unwanted)
-    )
+    failed = context.stripped or any(not pod.deleting for pod in unwanted)
     plan = keep(context, node, state, reason, message, close=failed and may_act)
     ends, wakes = pods.next_ends(context, node, urgent=urgent) if may_act else ((), ())
     disturbed = pods.condition_of(context, node)
@@ -40,7 +34,9 @@ def keep(
 ) -> Plan:
     """Claim the Node, or `close` it again."""
     claim = steps.close(context, node) if close else ()
-    claim = claim or (steps.claim(context, node) if context.paused_by is None else ())
+    claim = claim or (
+        steps.claim(context, node) if context.paused_by is None else steps.mark_pods(context, node)
+    )
     return Plan(
         state=state,
         reason=reason,

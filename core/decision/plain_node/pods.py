@@ -30,6 +30,8 @@ from fivespot.core.decision.plan import ConditionState
 from fivespot.core.decision.reclaim.request import request_on
 from fivespot.core.instant import later
 from fivespot.core.names import HAS_PODS
+from fivespot.core.protocol import keys
+from fivespot.core.protocol.pods import ClosedPods
 
 
 def unwanted(context: PlainContext) -> list[PodView]:
@@ -46,7 +48,7 @@ def _request_applies(context: PlainContext, node: NodeView) -> bool:
     """Whether the Node has a request for its present pods. One that is older than all of them is stale."""
     if not context.machine.intent.reclaim_enabled or request_on(node) is None:
         return False
-    if context.stripped or HAS_PODS in node.annotations or (at := node.requested_at) is None:
+    if context.stripped or _invites_requests(node) or (at := node.requested_at) is None:
         return True
     return any(pod.arrived_at is None or pod.arrived_at <= at for pod in unwanted(context))
 
@@ -55,15 +57,36 @@ def marks_of_pods(context: PlainContext, node: NodeView) -> Mapping[str, str | N
     """Return the change of `has-pods` on a closed Node. It also removes a request that is done or stale."""
     if not isinstance(context.obs.pods, Present):
         return {}
+    found = _closed_pods(context, node)
+    if found is ClosedPods.STOPPABLE:
+        removes_request = not _request_applies(context, node)
+    else:
+        removes_request = _invites_requests(node)
+    return {HAS_PODS: found.value if found else None, **(NO_REQUEST if removes_request else {})}
+
+
+def _invites_requests(node: NodeView) -> bool:
+    return keys.HAS_PODS.on(node) is ClosedPods.STOPPABLE
+
+
+def _closed_pods(context: PlainContext, node: NodeView) -> ClosedPods | None:
+    """Return the value of `has-pods`; None without a borrower's pod."""
     # Under a hold or the kill switch, a request would end no pod sooner.
-    may_wait = not context.is_due_back_now
-    if (
-        may_wait
-        and context.machine.intent.reclaim_enabled
-        and any(not it.deleting for it in unwanted(context))
-    ):
-        return {HAS_PODS: "true", **({} if _request_applies(context, node) else NO_REQUEST)}
-    return {HAS_PODS: None, **NO_REQUEST} if HAS_PODS in node.annotations else {}
+    if not context.is_due_back_now and any(not pod.deleting for pod in unwanted(context)):
+        return ClosedPods.STOPPABLE if _may_invite_requests(context, node) else ClosedPods.STAYING
+    pods = _to_go(context)
+    if any(_is_spared(context, pod) for pod in pods):
+        return ClosedPods.STAYING
+    # Each pod that keeps coming back would cost two patches, so the mark stays for their back-off.
+    expected = any(it.times > 1 and context.removal_time < it.evicted_at for it in context.obs.returning)
+    return ClosedPods.ENDING if pods or (expected and HAS_PODS in node.annotations) else None
+
+
+def _may_invite_requests(context: PlainContext, node: NodeView) -> bool:
+    """Whether the agent may end the pods. A pause leaves those alone that arrive during it."""
+    if not context.machine.intent.reclaim_enabled:
+        return False
+    return context.paused_by is None or _invites_requests(node) or _request_applies(context, node)
 
 
 def cut_short(context: PlainContext, node: NodeView) -> list[DeletePod]:

@@ -47,6 +47,20 @@ def claim(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     return _change(context, node, NodeStep.CLAIM)
 
 
+def mark_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
+    """Update only `has-pods`, on a closed Node that is claimed. The owner reads it during a pause, too."""
+    if context.keeps_host or names.CLAIMED_BY not in node.annotations:
+        return ()
+    change = ChangeNode(
+        step=NodeStep.CLAIM,
+        node=node.name,
+        resource_version=node.resource_version,
+        labels={},
+        annotations=differing(node.annotations, marks_of_pods(context, node)),
+    )
+    return (change,) if change.annotations else ()
+
+
 def lend(context: PlainContext, node: NodeView, *, and_open: bool) -> tuple[ChangeNode, ...]:
     """Begin a loan. From now on each request counts, and the next heartbeat proves a new scan of the host."""
     since = format_instant(context.now.replace(microsecond=0))
@@ -136,9 +150,10 @@ def _change(
     cordoned = _cordoned(context, node, step)
     # If a person has lifted our cordon, the mark goes, so that it claims no later one.
     marked = has_our_cordon(node) if cordoned is None else cordoned
+    closed_after = step is NodeStep.RETURN or not (context.keeps_host or step is NodeStep.LEND)
     claimed = {
         **marks_for(context, node, step),
-        **({} if context.keeps_host else marks_of_pods(context, node)),
+        **(marks_of_pods(context, node) if closed_after else {}),
         names.WAKE_AT: wake_mark(context, node),
         names.CLAIMED_BY: context.mark,
         names.LENT_SINCE: since,

@@ -83,7 +83,7 @@ def test_agent_is_heard_while_a_pod_runs(start, sign):
 
 
 def test_request_on_a_closed_node_leaves_nothing_behind():
-    life = lived(CLOSED, happens(owner.owner_comes, owner.agent_reports))
+    life = lived(CLOSED, happens(owner.owner_comes, owner.agent_reports), goes_on)
     assert life.view.status.reclaim is None
     assert not life.fake.node.annotations.keys() & {names.HAS_PODS, names.RECLAIM_REQUESTED}
 
@@ -105,6 +105,39 @@ def test_request_on_a_closed_node_spares_a_pod_that_skips_drains():
 def test_restart_gives_a_pod_on_a_closed_node_no_more_time():
     life = lived(CLOSED, happens(desk.a_minute_passes, moves.controller_restarts))
     assert life.wake == life.now + timedelta(minutes=1)
+
+
+# `has-pods` tells the truth
+
+
+def has_pods(life: Life) -> str | None:
+    assert states.is_closed(life.fake.node)
+    return life.fake.node.annotations.get(names.HAS_PODS)
+
+
+@pytest.mark.parametrize("paused", [False, True])
+def test_killed_node_has_the_mark_until_its_pod_is_gone(paused):
+    pause = [moves.toggle_pause] if paused else []
+    killed = (*plain.STARTS["busy"], happens(*pause, moves.toggle_kill))
+    assert has_pods(lived(killed)) == "ending"
+    life = lived(killed, happens(moves.pods_end))
+    assert has_pods(life) is None
+    assert not life.fake.node.unschedulable
+
+
+def test_pod_that_skips_the_drain_is_marked_as_staying():
+    life = lived(OWNER["open"], happens(desk.pod_that_skips_drains_arrives, INACTIVE))
+    assert has_pods(life) == "staying"
+
+
+def test_pod_that_arrives_in_a_pause_is_marked_and_spared():
+    paused = (*OWNER["new"], goes_on, happens(moves.toggle_budget, moves.toggle_pause, desk.pod_arrives))
+    assert has_pods(lived(paused)) == "staying"
+    assert has_pods(lived(paused, happens(moves.toggle_pause))) == "true"
+
+
+def test_pause_keeps_the_mark_that_invites_requests():
+    assert has_pods(lived(CLOSED, happens(moves.toggle_pause))) == "true"
 
 
 # No view announces a loan before the last cause ends

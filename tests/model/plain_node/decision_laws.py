@@ -90,7 +90,8 @@ def only_the_owner_overrules_hold(seen: "Seen") -> str | None:
 
 
 def a_pause_neither_opens_nor_closes(seen: "Seen") -> str | None:
-    steps = {a.step for a in seen.actions if isinstance(a, act.ChangeNode)} - {NodeStep.LEAVE}
+    changes = [a for a in seen.actions if isinstance(a, act.ChangeNode) and not states.only_tells_of_pods(a)]
+    steps = {a.step for a in changes} - {NodeStep.LEAVE}
     allowed = {NodeStep.CLOSE, NodeStep.RETURN} if seen.urgent else set()
     return str(steps) if seen.paused and not steps <= allowed else None
 

@@ -76,6 +76,13 @@ def begins_loan(action: act.Action) -> bool:
     return isinstance(action, act.ChangeNode) and action.step is NodeStep.LEND
 
 
+def only_tells_of_pods(action: act.Action) -> bool:
+    """Whether an action changes `has-pods`, and at most removes a request with it."""
+    if not isinstance(action, act.ChangeNode) or action.step is not NodeStep.CLAIM or action.labels:
+        return False
+    return action.annotations.keys() - act.NO_REQUEST.keys() == {names.HAS_PODS}
+
+
 def records_loan(action: act.Action) -> bool:
     """Whether an action writes the annotation or the label of a loan."""
     marks = {**getattr(action, "annotations", {}), **getattr(action, "labels", {})}
