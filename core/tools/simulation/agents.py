@@ -16,6 +16,7 @@ from fivespot.core.names import AGENT_HEARTBEAT, AWAKE_UNTIL, RECLAIM_REQUESTED,
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.duties import KEEP_AWAKE, LOAD, UNLOCK, WAKE_UP
 from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
+from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import reason_of_program, reason_of_trigger, request_annotations
 
 
@@ -74,7 +75,8 @@ def agent_writes(
 
 def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwner, now: datetime) -> str:
     """Return why an agent requests its machine back now; empty if it does not."""
-    if not owner.presences or is_closed(node) or RECLAIM_REQUESTED in node.annotations:
+    rests = is_closed(node) and keys.HAS_PODS.on(node) is not ClosedPods.STOPPABLE
+    if not owner.presences or rests or RECLAIM_REQUESTED in node.annotations:
         return ""
     if (listed := parse(config.text.encode())).patterns:
         return reason_of_program("a listed program")
@@ -82,6 +84,7 @@ def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwn
         return BUSY
     # Without `awayFor`, an agent reports an unlock only when it happens.
     noticed = owner.arrived_at == now or WANTED_UNTIL in node.annotations
+    noticed |= is_closed(node) and keys.AWAY_FOR.on(node) is not None
     return reason_of_trigger(UNLOCK, "unlock") if noticed else ""
 
 
