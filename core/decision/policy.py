@@ -30,8 +30,8 @@ class Policy(DeprecatedPolicyFields):
             joins until it has been the same for as long.
         agent_silent_after: how long the heartbeat of a node agent is valid; None for no limit.
         label_hours: whether Nodes get the labels `hours-left` and `stays-*`, which change by the hour.
-        renew_marks: whether `awake-until` and `wanted-until` end unless they are renewed each hour.
-            A simulation saves these steps, and those of the label.
+        renew_marks: whether `awake-until` and `wanted-until` end unless they are renewed each hour, and
+            whether `wake-at` is renewed. A simulation saves these steps, and those of the label.
         scan_wait: how long the Node of `spec.node` stays closed until its agent has scanned the host.
         force_finalizer_on_timeout: whether to remove the finalizer if a removal cannot finish.
     """

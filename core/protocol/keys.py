@@ -119,7 +119,8 @@ HAS_PODS: Final = Key(names.HAS_PODS, _ANNOTATION, _CONTROLLER, read_closed_pods
 AWAKE_UNTIL: Final = Key(names.AWAKE_UNTIL, _LABEL, _CONTROLLER, _unix_time, _RETURN | _LEAVE,
     "the agent of a lent Node holds the sleep lock until then, in Unix seconds")
 WAKE_AT: Final = Key(names.WAKE_AT, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
-    "with `spec.reclaim.wakeUp`, the plain Node is wanted from then on, so its agent sets a timer")
+    "with `spec.reclaim.wakeUp`, the plain Node is wanted from then on, so its agent sets a timer; "
+    "renewed each hour while the Node waits for its owner to leave")
 REQUEST: Final = (
     Key(names.RECLAIM_REQUESTED, _ANNOTATION, _REQUESTER, str, _LEND | _RETURN | _LEAVE,
         '`"true"` requests a reclaim: the machine leaves the cluster at once'),

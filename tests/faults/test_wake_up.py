@@ -103,3 +103,26 @@ def test_agent_without_a_timer_is_reported() -> None:
             assert (found["reason"], WAKE_UP.path in found["message"]) == (reason, named)
 
     run(story, **ASKED)
+
+
+@pytest.mark.quick(0)
+def test_time_is_renewed_only_while_the_desk_waits() -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        async def minutes_old(after: int) -> int:
+            await here.rest(after * 60)
+            found = await wake_at(desk)
+            return (here.clock.now() - found) // timedelta(minutes=1)
+
+        here.schedule(active=True, until=hours_from_now(here, 48)[0])
+        assert await minutes_old(after=59) == 59
+        assert await minutes_old(after=3) == 2
+        desk.set_ready("Unknown")
+        assert await minutes_old(after=60) == 62
+        desk.set_ready("True")
+        assert await minutes_old(after=0) == 0
+        await lend(desk)
+        assert await minutes_old(after=61) == 61
+        await request(desk, f"process-match: {PROGRAM}")
+        assert await minutes_old(after=0) == 0
+
+    run(story, **ASKED)

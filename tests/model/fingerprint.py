@@ -28,7 +28,7 @@ from fivespot.core.names import (
     RECLAIM_RELEASE,
 )
 from fivespot.core.reconcile.memory import Memory
-from tests.model import model
+from tests.model import hearing_laws, model
 from tests.model.life import Life
 from tests.model.plain_node import owner_laws, states
 
@@ -99,7 +99,7 @@ def _plain_node_mark(life: Life) -> Any:
         tuple((pod.skips_drain, pod.forced, _age(life, pod.uid)) for pod in life.fake.pods),
         life.history.needs_cordon, life.history.may_stay_cordoned, life.history.stripped,
         life.memory.drain.placed, any(pod.uid in life.memory.forced for pod in life.fake.pods),
-        life.history.held_on != "",
+        life.history.held_on != "", hearing_laws.has_old_wake_at(life),
         tuple(_minutes(life.monotonic - since) for since in (life.memory.pods_since or {}).values()),
         disturbed and disturbed.reason,
     )  # fmt: skip

@@ -1,4 +1,4 @@
-"""Three laws for every phase and both ways: upkeep of the Node, requests, and announced loans.
+"""Laws for every phase: upkeep of the Node, requests, announced loans, and what its agent relies on.
 
 Each function returns whether its law is broken. Like `rules.py`, they know the world and its history.
 """
@@ -15,7 +15,7 @@ from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import Observation, PodView
 from fivespot.core.decision.owner.need import stored_need
 from fivespot.core.decision.reclaim.manual import reclaimed
-from fivespot.core.instant import format_instant
+from fivespot.core.instant import format_instant, instant_or_none
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.request import KEEP_REASON
 from fivespot.core.tools.explanation import explain_observation
@@ -29,6 +29,7 @@ _SPEC_TAINTS: Final = frozenset({"lent", "gpu"})
 """The keys of all taints that the model's spec can have."""
 _BACK_OFF: Final = timedelta(seconds=1)
 """How long a pod that keeps coming back may run while the owner waits."""
+_HOUR: Final = timedelta(hours=1)
 
 
 def _has_node(life: "Life") -> bool:
@@ -209,7 +210,42 @@ def _is_early(life: "Life", announced: datetime | None) -> bool:
     return announced is not None and ((end := _last_end(life)) is None or announced < end)
 
 
-OF_ACTIONS: Final = (no_request_is_removed_while_a_pod_runs, no_loan_ends_without_a_word_of_its_pods)
+# 4. `wake-at` is a lease while a desk waits
+
+
+def has_old_wake_at(life: "Life") -> bool:
+    """Whether the Node's `wake-at` is an hour old."""
+    at = life.fake.node and keys.WAKE_AT.on(life.fake.node)
+    return at is not None and at + _HOUR <= life.now
+
+
+def a_waiting_desk_has_a_recent_wake_at(life: "Life") -> bool:
+    """And the controller comes back before it is an hour old."""
+    node = life.fake.node
+    if not _is_tended(life) or life.lent or not node.ready or not owner_laws.is_asked(life):
+        return False
+    at = keys.WAKE_AT.on(node)
+    return at is not None and (life.wake is None or at + _HOUR < life.wake)
+
+
+def wake_at_is_renewed_only_for_a_waiting_desk(life: "Life", action: act.Action) -> bool:
+    """Each patch that leaves the Node closed, Ready and asked renews an old one. No other patch does."""
+    if not isinstance(action, act.ChangeNode) or life.cache or life.paused or life.fake.node is None:
+        return False
+    node = life.fake.node
+    after = {**node.annotations, **action.annotations}
+    old, new = keys.WAKE_AT.on(node), instant_or_none(after.get(names.WAKE_AT))
+    if old is None or new is None or max(old, new) > life.now:
+        return False
+    waits = node.ready and not after.get(names.LENT_SINCE) and bool(after.get(names.WANTED_UNTIL))
+    return (new != old) != (waits and has_old_wake_at(life))
+
+
+OF_ACTIONS: Final = (
+    no_request_is_removed_while_a_pod_runs,
+    no_loan_ends_without_a_word_of_its_pods,
+    wake_at_is_renewed_only_for_a_waiting_desk,
+)
 IN_CHARGE: Final = (
     a_node_has_the_list_of_its_spec,
     a_node_has_the_taints_of_its_spec,
@@ -219,6 +255,7 @@ IN_CHARGE: Final = (
     no_pod_runs_beside_a_request,
     status_announces_no_early_loan,
     no_command_announces_an_early_loan,
+    a_waiting_desk_has_a_recent_wake_at,
 )
 
 

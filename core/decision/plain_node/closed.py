@@ -2,11 +2,13 @@
 
 import attrs
 
+from fivespot.core.decision.node.agent_duties import is_asked
 from fivespot.core.decision.node.messages import cordon_stays
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Presence
 from fivespot.core.decision.plain_node import pods, steps
 from fivespot.core.decision.plain_node.context import PlainContext
+from fivespot.core.decision.plain_node.waking import wake_renewal
 from fivespot.core.decision.plan import Plan, best_effort, groups_of
 from fivespot.core.decision.records import last_node, reclaim_record
 
@@ -18,6 +20,8 @@ def keep_closed(context: PlainContext, node: NodeView, state: Presence, reason: 
     failed = context.stripped or any(not pod.deleting for pod in unwanted)
     plan = keep(context, node, state, reason, message, close=failed and may_act)
     ends, wakes = pods.next_ends(context, node, urgent=urgent) if may_act else ((), ())
+    if is_asked(node, context.now) and (renewal := wake_renewal(context, node)) is not None:
+        wakes = [*wakes, renewal]
     disturbed = pods.condition_of(context, node)
     return attrs.evolve(
         plan,

@@ -151,10 +151,12 @@ def _change(
     # If a person has lifted our cordon, the mark goes, so that it claims no later one.
     marked = has_our_cordon(node) if cordoned is None else cordoned
     closed_after = step is NodeStep.RETURN or not (context.keeps_host or step is NodeStep.LEND)
+    of_owner = marks_for(context, node, step)
+    waits = closed_after and of_owner[names.WANTED_UNTIL] is not None
     claimed = {
-        **marks_for(context, node, step),
+        **of_owner,
         **(marks_of_pods(context, node) if closed_after else {}),
-        names.WAKE_AT: wake_mark(context, node),
+        names.WAKE_AT: wake_mark(context, node, waits=waits),
         names.CLAIMED_BY: context.mark,
         names.LENT_SINCE: since,
         names.CORDONED_BY: context.mark if marked else None,

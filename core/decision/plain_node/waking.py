@@ -1,27 +1,44 @@
 """`spec.reclaim.wakeUp`: an annotation tells the agent from when its Node is wanted (ADR/0066)."""
 
-from datetime import datetime
+from datetime import datetime, timedelta
+from typing import Final
 
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.owner.ends import Ends
 from fivespot.core.decision.want.target import Facts, offer_of
 from fivespot.core.decision.want.verdict import announced_start
-from fivespot.core.instant import format_instant
+from fivespot.core.instant import format_instant, later
 from fivespot.core.names import WAKE_AT
 from fivespot.core.protocol import keys
 
+_RENEWED_AFTER: Final = timedelta(hours=1)
+"""While it is asked, the agent keeps its host awake for two hours after `wake-at`."""
 
-def wake_mark(context: ReconcileContext, node: NodeView) -> str | None:
-    """Return the value of `wake-at`; None if no loan is announced. A time in the past stays as it is."""
+
+def wake_mark(context: ReconcileContext, node: NodeView, *, waits: bool) -> str | None:
+    """Return the value of `wake-at`; None if no loan is announced.
+
+    A time in the past stays as it is, unless the Node `waits`: after this patch, it is closed and asked.
+    """
     spec, now = context.machine.spec, context.now
     if spec is None or spec.reclaim is None or not spec.reclaim.wake_up:
         return None
     if (start := _earliest_loan(context)) is None:
         return None
     if start <= now and (present := keys.WAKE_AT.on(node)) is not None and present <= now:
-        return node.annotations[WAKE_AT]
+        renewal = wake_renewal(context, node) if waits else None
+        if renewal is None or now < renewal:
+            return node.annotations[WAKE_AT]
     return format_instant(start.replace(microsecond=0))
+
+
+def wake_renewal(context: ReconcileContext, node: NodeView) -> datetime | None:
+    """Return when to renew `wake-at` on a Node that is closed and asked; None if its host sleeps."""
+    present = keys.WAKE_AT.on(node)
+    if present is None or not node.ready or not context.policy.renew_marks:
+        return None
+    return later(present, _RENEWED_AFTER)
 
 
 def _earliest_loan(context: ReconcileContext) -> datetime | None:

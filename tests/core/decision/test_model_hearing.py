@@ -6,16 +6,18 @@ from datetime import timedelta
 import pytest
 
 from fivespot.core import names
+from fivespot.core.protocol import keys
 from tests.model import moves, worlds
 from tests.model.life import Life
 from tests.model.moves import ACTIVE, INACTIVE, Move
+from tests.model.plain_node import duty_worlds, owner, owner_worlds, states
 from tests.model.plain_node import moves as desk
-from tests.model.plain_node import owner, owner_worlds, states
 from tests.model.plain_node import worlds as plain
 from tests.model.scenarios import Step, Told, goes_on, happens
 from tests.model.worlds import life_after
 
 OWNER = owner_worlds.STARTS
+DUTY = duty_worlds.STARTS
 CLOSED = OWNER["closed, with a pod"]
 PHASES = {
     **{f"Cluster API, {name}": worlds.STARTS[name] for name in ("busy", "queued", "draining")},
@@ -178,3 +180,16 @@ def test_new_answer_cancels_the_drain_and_spares_the_pod():
 def test_drain_goes_on_without_a_new_answer():
     life = lived(OWNER["wanted again in a drain"], happens(owner.toggle_agent, moves.time_passes))
     assert not works(life)
+
+
+# `wake-at` is a lease while a desk waits
+
+
+def test_waiting_desk_gets_a_new_wake_at_each_hour():
+    life = lived(DUTY["waiting, with wakeUp"], happens(moves.an_hour_passes))
+    assert keys.WAKE_AT.on(life.fake.node) == life.now
+
+
+def test_end_of_a_long_loan_renews_wake_at():
+    life = lived(DUTY["lent for an hour"], happens(owner.owner_comes, owner.agent_reports))
+    assert keys.WAKE_AT.on(life.fake.node) == life.now

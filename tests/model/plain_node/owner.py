@@ -14,7 +14,7 @@ from fivespot.core.agent.node import NodeState, node_state
 from fivespot.core.agent.owner.presence import Presence, Sign
 from fivespot.core.api.machine_status import ReclaimState
 from fivespot.core.instant import format_instant
-from fivespot.core.protocol.duties import KEEP_AWAKE
+from fivespot.core.protocol.duties import KEEP_AWAKE, WAKE_UP
 from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
 from fivespot.core.protocol.request import KEEP_REASON
 from tests.model import model, moves
@@ -159,6 +159,7 @@ def agent_reports(life: Life) -> bool:
     if not host.old:
         beat |= host.presence.answer(host.presence.checked, node, life.now)
         beat |= of_duty(KEEP_AWAKE) if node.awake_until is not None else Heartbeat()
+        beat |= of_duty(WAKE_UP) if node.wake_at is not None else Heartbeat()
     if beat == node.heartbeat:
         return False
     _annotate(life, {names.AGENT_HEARTBEAT: beat.words})
