@@ -295,10 +295,13 @@ class HeartbeatAge:
     Attributes:
         age: for how long this process has seen the same value, or has not been able to read the Node.
         renewed: whether this process has seen the value change. If not, it may be older than `age`.
+        repeated_for: the time from the first to the last of the heartbeats that name the present triggers.
+            Only those count that this process has seen arrive since the Node got its list and its limits.
     """
 
     age: timedelta
     renewed: bool
+    repeated_for: timedelta = timedelta()
 
 
 AGENT_STEP: Final = "set up the node agent"

@@ -1,12 +1,18 @@
 """The age of an agent's heartbeat, by the controller's monotonic clock. The host's clock may be wrong."""
 
 from datetime import timedelta
+from typing import Final
 
 import attrs
 
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
+from fivespot.core.decision.node.agent_duties import ignored_triggers
 from fivespot.core.decision.observation import HeartbeatAge, NodeView
-from fivespot.core.names import AGENT_HEARTBEAT
+from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT
+from fivespot.core.protocol.duties import TRIGGERS, Trigger
+
+_SETUP: Final = (AGENT_CONFIG, *(it.mark for it in TRIGGERS if it.mark))
+"""The annotations that tell an agent its triggers."""
 
 
 @attrs.define
@@ -17,6 +23,10 @@ class HeartbeatTimer:
     _unread_since: float | None = None
     _since: float = 0.0
     _renewed: bool = False
+    _setup: tuple[str | None, ...] = ()
+    _ignored: tuple[Trigger, ...] = ()
+    _first_at: float | None = None
+    """When the first heartbeat arrived that has ignored these triggers with this setup."""
 
     def measure(self, node: Known[NodeView], monotonic: float) -> HeartbeatAge:
         """Return the age of the heartbeat, or of an outage. The first pauses while no agent can write."""
@@ -26,10 +36,29 @@ class HeartbeatTimer:
             return HeartbeatAge(age=timedelta(seconds=monotonic - self._unread_since), renewed=False)
         if self._unread_since is not None:
             self._since += monotonic - self._unread_since
+            self._first_at = None
             self._unread_since = None
         seen = value_of(node)
+        arrived = False
         if seen is None:
             self._value, self._since = None, monotonic
         elif (value := seen.annotations.get(AGENT_HEARTBEAT, "")) != self._value:
             self._value, self._since, self._renewed = value, monotonic, self._value is not None
-        return HeartbeatAge(age=timedelta(seconds=monotonic - self._since), renewed=self._renewed)
+            arrived = self._renewed
+        return HeartbeatAge(
+            age=timedelta(seconds=monotonic - self._since),
+            renewed=self._renewed,
+            repeated_for=self._repeated_for(seen, arrived=arrived),
+        )
+
+    def _repeated_for(self, node: NodeView | None, *, arrived: bool) -> timedelta:
+        """Return `HeartbeatAge.repeated_for`. `arrived`: the heartbeat is new in this observation."""
+        setup = tuple(map(node.annotations.get, _SETUP)) if node else ()
+        ignored = ignored_triggers(TRIGGERS, node) if node else ()
+        if setup != self._setup:
+            self._first_at = None
+        elif arrived and (self._first_at is None or ignored != self._ignored):
+            self._first_at = self._since
+        self._setup = setup
+        self._ignored = ignored
+        return timedelta() if self._first_at is None else timedelta(seconds=self._since - self._first_at)

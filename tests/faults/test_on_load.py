@@ -5,10 +5,10 @@ import pytest
 from fivespot.core.agent.node import node_state
 from fivespot.core.agent.owner.load import BUSY
 from fivespot.core.protocol.duties import LOAD
-from tests.faults.test_away_for import plain_only, request, run, say
-from tests.support.heartbeats import AWAY
+from tests.faults.test_away_for import lend, plain_only, request, run, say
+from tests.support.heartbeats import AWAY, THERE
 from tests.support.site.lab import Lab
-from tests.support.site.plain_node import PlainNode
+from tests.support.site.plain_node import PROGRAM, PlainNode
 
 pytestmark = plain_only
 
@@ -39,3 +39,25 @@ def test_agent_that_does_not_measure_opens_no_node(words: tuple[str, ...], reaso
         assert (desk.is_lent, found["reason"], LOAD.path in found["message"]) == (False, reason, True)
 
     run(story, onLoad="500m")
+
+
+@pytest.mark.quick(0)
+@pytest.mark.parametrize(("programs", "words"), [([PROGRAM], AWAY), ([], THERE)], ids=["added", "alone"])
+def test_lent_host_with_an_old_agent_is_drained(programs: list[str], words: tuple[str, ...]) -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        await lend(desk)
+        here.edit(killIfCommands=programs, reclaim={"awayFor": "10m", "onLoad": "1"})
+        await here.rest(10)
+        await say(desk, *words, then=120)
+        assert desk.is_open
+        for _ in range(3):
+            await say(desk, *words, then=100)
+            assert not desk.is_lent
+        assert here.condition("AsWanted")["reason"] == "AgentOutdated"
+        assert LOAD.path in here.status()["message"]
+        assert "upgrade the agent" in here.status()["message"]
+        for _ in range(2):
+            await say(desk, LOAD.word, *AWAY)
+        assert desk.is_open
+
+    run(story)

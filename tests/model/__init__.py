@@ -11,6 +11,6 @@
 | values for other tests | `model` (all combinations), `observations` (defaults), `situations` (statuses)  |
 
 `plain_node/` adds the states, moves, laws and worlds of `spec.node`. Its modules `owner*` have those of
-`awayFor`, `request --until` and `keepAwake`.
+`awayFor`, `request --until` and `keepAwake`, and `duty_worlds` has the moves of `wakeUp` and `onLoad`.
 The tests that run the model are in `tests/core/decision/`: `test_model*`, `test_crash` and `test_invariants`.
 """

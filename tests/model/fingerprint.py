@@ -99,7 +99,7 @@ def _plain_node_mark(life: Life) -> Any:
         tuple((pod.skips_drain, pod.forced, _age(life, pod.uid)) for pod in life.fake.pods),
         life.history.needs_cordon, life.history.may_stay_cordoned, life.history.stripped,
         life.memory.drain.placed, any(pod.uid in life.memory.forced for pod in life.fake.pods),
-        life.history.held_on != "", hearing_laws.has_old_wake_at(life),
+        life.history.held_on != "", hearing_laws.has_old_wake_at(life), life.old_beats,
         tuple(_minutes(life.monotonic - since) for since in (life.memory.pods_since or {}).values()),
         disturbed and disturbed.reason,
     )  # fmt: skip

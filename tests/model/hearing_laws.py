@@ -241,10 +241,31 @@ def wake_at_is_renewed_only_for_a_waiting_desk(life: "Life", action: act.Action)
     return (new != old) != (waits and has_old_wake_at(life))
 
 
+# 5. No Node stays open with an agent that is too old for a trigger
+
+
+def ignores_load(life: "Life") -> bool:
+    """Whether spec and Node have `onLoad`, and the heartbeat lacks its word."""
+    node = life.fake.node
+    if "load" not in life.edits or node is None or names.ON_LOAD not in node.annotations:
+        return False
+    return not {"load", "no-load"}.intersection(owner_laws.words_on(node))
+
+
+def no_node_stays_open_with_too_old_an_agent(life: "Life") -> bool:
+    """The second heartbeat after the edit makes that certain."""
+    return life.old_beats >= 2 and ignores_load(life) and _is_tended(life) and states.is_open(life.fake.node)
+
+
+def no_node_opens_with_too_old_an_agent(life: "Life", action: act.Action) -> bool:
+    return ignores_load(life) and (states.begins_loan(action) or states.opens(life.fake.node, action))
+
+
 OF_ACTIONS: Final = (
     no_request_is_removed_while_a_pod_runs,
     no_loan_ends_without_a_word_of_its_pods,
     wake_at_is_renewed_only_for_a_waiting_desk,
+    no_node_opens_with_too_old_an_agent,
 )
 IN_CHARGE: Final = (
     a_node_has_the_list_of_its_spec,
@@ -256,6 +277,7 @@ IN_CHARGE: Final = (
     status_announces_no_early_loan,
     no_command_announces_an_early_loan,
     a_waiting_desk_has_a_recent_wake_at,
+    no_node_stays_open_with_too_old_an_agent,
 )
 
 

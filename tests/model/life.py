@@ -80,6 +80,7 @@ _EDITS: Final[Mapping[str, Mapping[str, Any]]] = {
 _OF_RECLAIM: Final[Mapping[frozenset[str], Mapping[str, Any]]] = {
     frozenset({"away"}): {"awayFor": "30s"},
     frozenset({"away", "longer"}): {"awayFor": "1m"},
+    frozenset({"away", "load"}): {"onLoad": "500m"},
     frozenset({"awake"}): {"keepAwake": True},
     frozenset({"awake", "wakes"}): {"wakeUp": True},
     frozenset({"rejoins"}): {"rejoinAfter": "10m"},
@@ -155,6 +156,7 @@ class Life:
         foreign_cordon: whether an administrator has cordoned the Node of `spec.node`.
         scanned: whether its agent has scanned the host since the loan began.
         desk: its owner and its agent, in the worlds about them.
+        old_beats: how many renewals in a row this controller has seen ignore the Node's `on-load`.
         unrecorded: whether status lacks the Node: not yet, or after a restore or a deleted Cluster.
         fault: how a write fails. It begins after `fault_after` writes, and happens `fault_times` times.
         serial: the last number in a uid or a heartbeat.
@@ -190,6 +192,7 @@ class Life:
     foreign_cordon: bool = False
     scanned: bool = False
     desk: owner_laws.Desk | None = None
+    old_beats: int = 0
     unrecorded: bool = False
     fault: str | None = None
     fault_after: int = 0
@@ -321,6 +324,7 @@ class Life:
         process = Process(capped=self.other is not None and self.other.view.host != self.view.host)
         for life in self.machines:
             life.memory, life.process, life.watched, life.wake = Memory(), process, frozenset(), None
+            life.old_beats = 0
             life.history.note_restart(life)
 
     def step(self, crash_after: int | None = None) -> bool:

@@ -1,15 +1,22 @@
 """What the agent of a Node has to confirm, and what its heartbeat confirms."""
 
-from datetime import datetime
+from collections.abc import Iterable
+from datetime import datetime, timedelta
+from typing import Final
 
 from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.names import AWAKE_UNTIL, WAKE_AT, WANTED_UNTIL
+from fivespot.core.names import AGENT_CONFIG, AWAKE_UNTIL, WAKE_AT, WANTED_UNTIL
 from fivespot.core.protocol import keys
-from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, WAKE_UP, Duty
+from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, WAKE_UP, Duty, Trigger
 from fivespot.core.protocol.heartbeat import Heartbeat
+
+_READS_NODE: Final = timedelta(seconds=90)
+"""Two heartbeats. An agent reads its Node before each, but the first may repeat an earlier scan."""
+_GETS_LIST: Final = timedelta(seconds=210)
+"""Three heartbeats. A list may come through a ConfigMap and an installer."""
 
 
 def is_asked(node: NodeView, now: datetime) -> bool:
@@ -36,3 +43,17 @@ def has_list(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
 def is_confirmed(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
     """Whether the agent sees all that shows the owner: the programs, and each trigger."""
     return has_list(spec, beat) and beat.fulfilled >= {*spec.triggers, AWAY_FOR}
+
+
+def ignored_triggers(triggers: Iterable[Trigger], node: NodeView) -> tuple[Trigger, ...]:
+    """Return the triggers that the Node's heartbeat does not mention; none without a heartbeat."""
+    beat = keys.HEARTBEAT.on(node)
+    return () if beat is None else tuple([it for it in triggers if beat.confirms(it) is None])
+
+
+def is_overdue(trigger: Trigger, spec: ScheduledMachineSpec, node: NodeView, repeated_for: timedelta) -> bool:
+    """Whether an agent that knows a trigger would have confirmed it. In a pause, no edit reaches the Node."""
+    if trigger.mark:
+        return trigger.mark in node.annotations and repeated_for >= _READS_NODE
+    has_arrived = node.annotations.get(AGENT_CONFIG) == agent_file(spec, comments=False)
+    return has_arrived and repeated_for >= _GETS_LIST

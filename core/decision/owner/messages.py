@@ -4,6 +4,7 @@ from datetime import datetime
 from typing import Final
 
 from fivespot.core.instant import format_instant
+from fivespot.core.protocol.duties import Trigger
 
 NAMED_TIME: Final = "the time that the owner has named"
 
@@ -28,6 +29,14 @@ def awaits_owner(node: str, away_for: str, *, lock_unreported: bool) -> str:
 
 def awaits_agent(node: str, away_for: str) -> str:
     return f"waiting for the node agent on Node {node} to report that the owner has been away for {away_for}"
+
+
+def awaits_trigger(node: str, trigger: Trigger) -> str:
+    own_list = "" if trigger.mark else f", or add {trigger.key} = true to its own list"
+    return (
+        f"the node agent on Node {node} has not confirmed {trigger.path}, so it could miss the owner; "
+        f"if that lasts, upgrade the agent{own_list}"
+    )
 
 
 def unknown(node: str) -> str:

@@ -6,7 +6,7 @@ With `spec.reclaim.awayFor`, only a living agent opens a Node. `_OWNER_WAITS` ha
 | ------------- | ----------------------------------------------------------------------------------- |
 | closed, asked | until the agent says "away": that begins the loan                                   |
 | about to open | again, unless the agent repeats that in time: the first answer may be a dead one's  |
-| open          | only if we have not opened the Node: no agent has vouched for it                    |
+| open          | if we have not opened the Node, or if its agent keeps ignoring a trigger            |
 | being drained | until the agent says "away" anew: that cancels the drain                            |
 """
 
@@ -16,8 +16,9 @@ from enum import Enum, auto
 from typing import Final, NamedTuple
 
 from fivespot.core import names
+from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.knowledge import Unknown
-from fivespot.core.decision.node.agent_duties import is_asked, is_confirmed
+from fivespot.core.decision.node.agent_duties import ignored_triggers, is_asked, is_confirmed, is_overdue
 from fivespot.core.decision.node.lease import next_check_of
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
 from fivespot.core.decision.owner import messages
@@ -63,7 +64,19 @@ def _while_opening(it: _Seen) -> bool:
 
 
 def _while_open(it: _Seen) -> bool:
-    return names.LENT_SINCE not in it.node.annotations
+    return names.LENT_SINCE not in it.node.annotations or _keeps_ignoring_trigger(it)
+
+
+def _keeps_ignoring_trigger(it: _Seen) -> bool:
+    spec = it.obs.machine.spec
+    if spec is None or not (ignored := ignored_triggers(spec.triggers, it.node)):
+        return False
+    # A restart forgets the heartbeats. That must not cancel a removal that waits for its turn.
+    removal = it.obs.machine.status.shutdown
+    if removal is not None and removal.cause == Decider.OWNER.value:
+        return True
+    beat = it.obs.heartbeat
+    return beat is not None and any(is_overdue(each, spec, it.node, beat.repeated_for) for each in ignored)
 
 
 def _while_draining(it: _Seen) -> bool:
@@ -102,7 +115,9 @@ def owner_of(
     )
     if not _OWNER_WAITS[state](_Seen(obs, node, now, away, too_late)):
         return HostReport(is_read=True, is_away=away and state is _State.CLOSED, check_at=check_at)
-    if answer is None or away:
+    if machine.spec is not None and (ignored := ignored_triggers(machine.spec.triggers, node)):
+        text = messages.awaits_trigger(node.name, ignored[0])
+    elif answer is None or away:
         text = messages.awaits_agent(node.name, away_for.text)
     else:
         unreported = answer.answer is Answer.LOCK_UNREPORTED

@@ -193,3 +193,25 @@ def test_waiting_desk_gets_a_new_wake_at_each_hour():
 def test_end_of_a_long_loan_renews_wake_at():
     life = lived(DUTY["lent for an hour"], happens(owner.owner_comes, owner.agent_reports))
     assert keys.WAKE_AT.on(life.fake.node) == life.now
+
+
+# No Node stays open with an agent that is too old for a trigger
+
+IGNORED_ONCE = DUTY["onLoad is ignored once"]
+
+
+def test_node_of_an_old_agent_is_closed_until_the_upgrade():
+    drained = (*IGNORED_ONCE, happens(duty_worlds.old_agent_renews), goes_on)
+    assert states.is_closed(lived(drained).fake.node)
+    assert states.is_open(lived(drained, happens(duty_worlds.agent_is_upgraded), goes_on).fake.node)
+
+
+@pytest.mark.parametrize("event", [owner.toggle_agent, moves.controller_restarts])
+def test_one_heartbeat_without_the_word_drains_nothing(event):
+    assert works(lived(IGNORED_ONCE, happens(event, moves.an_hour_passes)))
+
+
+def test_edit_in_a_pause_counts_only_after_it():
+    renews = duty_worlds.old_agent_renews
+    paused = happens(moves.toggle_pause, duty_worlds.toggle_on_load, renews, renews, moves.toggle_pause)
+    assert works(lived(DUTY["lent, with an old agent"], paused, happens(renews)))

@@ -144,6 +144,32 @@ def test_open_node_stays_open_only_if_we_have_opened_it():
     assert waits(desk(AWAY, {names.LENT_SINCE: None}, since=NOW, tainted=False))
 
 
+def edited(reclaim: dict[str, Any], seconds: int, beat: str | None = AWAY, **parts: Any) -> Observation:
+    """Return an open Node that has got a new trigger. Its agent has repeated `beat` for so long."""
+    spec = model.machine(node={"name": states.NODE}, reclaim={"awayFor": "10m", **reclaim}).spec
+    marks = parts.pop("marks", {**spec.trigger_marks, names.AGENT_CONFIG: agent_file(spec, comments=False)})
+    seen = HeartbeatAge(age=SECOND, renewed=True, repeated_for=seconds * SECOND)
+    obs = desk(beat, marks, since=NOW - HOUR, tainted=False, heartbeat=seen, **parts)
+    return attrs.evolve(obs, machine=attrs.evolve(obs.machine, spec=spec))
+
+
+@pytest.mark.parametrize(
+    ("reclaim", "word", "seconds"), [({"onLoad": "1"}, "load", 90), ({"onUnlock": True}, "logind", 210)]
+)
+def test_open_node_is_drained_if_a_trigger_stays_ignored(reclaim, word, seconds):
+    assert decide(edited(reclaim, seconds), NOW).status.shutdown.manner is Manner.GRACEFUL
+    assert not waits(edited(reclaim, seconds - 1))
+    assert not waits(edited(reclaim, seconds, marks={}))
+    for beat in (None, f"{AWAY} {word}", f"{AWAY} no-{word}"):
+        assert not waits(edited(reclaim, seconds, beat))
+
+
+@pytest.mark.parametrize("cause", ["Owner", "Provider"])
+def test_restart_keeps_the_removal_for_an_ignored_trigger(cause):
+    queued = Shutdown(manner=Manner.GRACEFUL, cause=cause)
+    assert waits(edited({"onLoad": "1"}, 0, removal=queued)) is (cause == "Owner")
+
+
 # Being drained
 
 OUR_CORDON = {names.CORDONED_BY: model.MARK}

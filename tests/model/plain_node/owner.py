@@ -14,7 +14,7 @@ from fivespot.core.agent.node import NodeState, node_state
 from fivespot.core.agent.owner.presence import Presence, Sign
 from fivespot.core.api.machine_status import ReclaimState
 from fivespot.core.instant import format_instant
-from fivespot.core.protocol.duties import KEEP_AWAKE, WAKE_UP
+from fivespot.core.protocol.duties import KEEP_AWAKE, LOAD, WAKE_UP
 from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
 from fivespot.core.protocol.request import KEEP_REASON
 from tests.model import model, moves
@@ -156,7 +156,9 @@ def agent_reports(life: Life) -> bool:
     if node.closed and (host.old or not node.is_asked(life.now)):
         return False
     beat = confirmation(config.text)
-    if not host.old:
+    if host.old:
+        beat = attrs.evolve(beat, fulfilled=beat.fulfilled - {LOAD})
+    else:
         beat |= host.presence.answer(host.presence.checked, node, life.now)
         beat |= of_duty(KEEP_AWAKE) if node.awake_until is not None else Heartbeat()
         beat |= of_duty(WAKE_UP) if node.wake_at is not None else Heartbeat()
