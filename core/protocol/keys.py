@@ -159,7 +159,7 @@ TABLE: Final[tuple[Key[Any], ...]] = (
     Key(names.LEAVING_TAINT, _TAINT, _CONTROLLER, str, _LEAVE,
         "with `spec.notice`, the Node leaves soon"),
     Key(names.AGENT_TAINT, _TAINT, _CONTROLLER, str, _LEAVE,
-        "with `requireAgent`, the agent is not ready"),
+        "the agent watches for nothing; with `requireAgent`, it is not ready for any reason"),
     Key(names.MEMORY_TAINT, _TAINT, _CONTROLLER, str, _LEAVE,
         "with `ownerFirst`, the owner needs the memory"),
 )

@@ -205,3 +205,22 @@ def test_outage_of_the_child_cluster_blames_no_agent() -> None:
         assert "AgentSilent" not in warned(here)
 
     run(story)
+
+
+@pytest.mark.parametrize("program", ["", "java"])
+def test_agent_that_watches_nothing_keeps_new_pods_away(program: str) -> None:
+    async def story(here: Lab) -> None:
+        here.edit(
+            killIfCommands=[program] if program else [], reclaim={"onUnlock": True, "requireAgent": False}
+        )
+        await beat(here, 10, "the-list-before")
+        assert state(here)[2] == []
+        for logind in (None, False):
+            await beat(here, 10, program, logind=logind)
+            assert state(here)[2] == ([] if program else [AGENT_TAINT])
+            assert ("keeps new pods away" in here.condition("AgentReady")["message"]) is (not program)
+            assert here.phase() == "Active"
+        await beat(here, 10, program, logind=True)
+        assert state(here) == WATCHING
+
+    run(story)

@@ -4,15 +4,17 @@ from collections.abc import Iterable
 from datetime import datetime, timedelta
 from typing import Final
 
-from fivespot.core.agent.config.digest import confirmation
+from fivespot.core.agent.config.digest import confirmation, list_digest
+from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.names import AGENT_CONFIG, AWAKE_UNTIL, WAKE_AT, WANTED_UNTIL
 from fivespot.core.protocol import keys
-from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, WAKE_UP, Duty, Trigger
+from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, TRIGGERS, WAKE_UP, Duty, Trigger
 from fivespot.core.protocol.heartbeat import Heartbeat
 
+_NO_PROGRAMS: Final = list_digest(AgentConfig())
 _READS_NODE: Final = timedelta(seconds=90)
 """Two heartbeats. An agent reads its Node before each, but the first may repeat an earlier scan."""
 _GETS_LIST: Final = timedelta(seconds=210)
@@ -57,3 +59,9 @@ def is_overdue(trigger: Trigger, spec: ScheduledMachineSpec, node: NodeView, rep
         return trigger.mark in node.annotations and repeated_for >= _READS_NODE
     has_arrived = node.annotations.get(AGENT_CONFIG) == agent_file(spec, comments=False)
     return has_arrived and repeated_for >= _GETS_LIST
+
+
+def watches_nothing(node: NodeView) -> bool:
+    """Whether the last heartbeat has no program, and no trigger that works."""
+    beat = keys.HEARTBEAT.on(node)
+    return beat is not None and beat.digest == _NO_PROGRAMS and beat.fulfilled.isdisjoint(TRIGGERS)

@@ -13,7 +13,7 @@ from fivespot.core.api.machine_status import Manner, Taint
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node import messages
-from fivespot.core.decision.node.agent_duties import duties_on, has_list, is_asked
+from fivespot.core.decision.node.agent_duties import duties_on, has_list, is_asked, watches_nothing
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.instant import later
@@ -61,7 +61,8 @@ def agent_readiness(context: ReconcileContext) -> Readiness:
         return _NO_AGENT
     before = condition(context.status.conditions, reasons.AGENT_READY)
     if context.joined is not None:
-        return _by_heartbeat(context, context.joined, spec, before)
+        found = _by_heartbeat(context, context.joined, spec, before)
+        return _with_taint_named(found) if _is_unwatched(context) else found
     if before is None or not isinstance(context.node, Unknown):
         return _NO_AGENT
     until = _unchanged_until(context, _UNREAD)
@@ -71,9 +72,10 @@ def agent_readiness(context: ReconcileContext) -> Readiness:
 
 
 def agent_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
-    """Return the taints that the Node needs because of `requireAgent`."""
+    """Return the taints that the Node needs for `requireAgent`, or for an agent that watches nothing."""
     spec = context.machine.spec
-    if spec is None or spec.reclaim is None or not spec.reclaim.require_agent:
+    required = spec is not None and spec.reclaim is not None and spec.reclaim.require_agent
+    if not required and not _is_unwatched(context):
         return ()
     state = agent_readiness(context).condition
     return () if state is not None and state.status == "True" else (_TAINT,)
@@ -87,6 +89,26 @@ def with_startup_taint(recorded: Sequence[Taint], node: NodeView) -> Sequence[Ta
         if taint.key == AGENT_TAINT
     ]
     return [*(taint for taint in recorded if taint.key != AGENT_TAINT), *startup] if startup else recorded
+
+
+def _is_unwatched(context: ReconcileContext) -> bool:
+    """Whether the spec of a lent host asks for an agent, and that reports that it watches for nothing."""
+    spec, node = context.machine.spec, context.joined
+    return (
+        spec is not None
+        and spec.has_agent
+        and context.keeps_host
+        and node is not None
+        and watches_nothing(node)
+    )
+
+
+def _with_taint_named(found: Readiness) -> Readiness:
+    state = found.condition
+    if state is None or state.status == "True":
+        return found
+    text = f"{state.message}; {messages.WATCHES_NOTHING}"
+    return attrs.evolve(found, condition=ConditionState(state.status, state.reason, text))
 
 
 def _matters(context: ReconcileContext) -> bool:

@@ -13,6 +13,7 @@ from fivespot.core.text import counted, listed
 
 TAINTS_WAIT_FOR_NODE: Final = "the taints are set as soon as the Node exists"
 TAINTS_WAIT_FOR_PAUSE: Final = "the taints are set after the pause"
+WATCHES_NOTHING: Final = "while the agent watches for nothing, a taint keeps new pods away"
 SETTING_TAINTS: Final = "setting the taints"
 
 
