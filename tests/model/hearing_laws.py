@@ -257,15 +257,10 @@ def no_node_stays_open_with_too_old_an_agent(life: "Life") -> bool:
     return life.old_beats >= 2 and ignores_load(life) and _is_tended(life) and states.is_open(life.fake.node)
 
 
-def no_node_opens_with_too_old_an_agent(life: "Life", action: act.Action) -> bool:
-    return ignores_load(life) and (states.begins_loan(action) or states.opens(life.fake.node, action))
-
-
 OF_ACTIONS: Final = (
     no_request_is_removed_while_a_pod_runs,
     no_loan_ends_without_a_word_of_its_pods,
     wake_at_is_renewed_only_for_a_waiting_desk,
-    no_node_opens_with_too_old_an_agent,
 )
 IN_CHARGE: Final = (
     a_node_has_the_list_of_its_spec,

@@ -186,7 +186,11 @@ def test_drain_goes_on_without_a_new_answer():
 
 
 def test_waiting_desk_gets_a_new_wake_at_each_hour():
-    life = lived(DUTY["waiting, with wakeUp"], happens(moves.an_hour_passes))
+    def question_is_renewed(life: Life) -> bool:
+        life.wait_until(life.wake)
+        return True
+
+    life = lived(DUTY["waiting, with wakeUp"], happens(question_is_renewed, moves.time_passes))
     assert keys.WAKE_AT.on(life.fake.node) == life.now
 
 
