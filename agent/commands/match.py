@@ -15,9 +15,10 @@ from fivespot.adapters.node.details import HAS_PSUTIL, Details, details_of
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.node.workers import PATIENCE, Job
 from fivespot.adapters.options import is_given, setting
-from fivespot.agent.config.file import NothingToMatch, load
-from fivespot.agent.config.lists import service_follows_node
+from fivespot.agent.config.file import load
+from fivespot.agent.config.node_list import service_follows_node
 from fivespot.core.agent.config.commands import Destination, config_from, origins
+from fivespot.core.agent.config.errors import NothingToMatch
 from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig
 from fivespot.core.agent.config.mistakes import config_mistakes
 from fivespot.core.agent.config.node_list import COPY_PATH, NO_LIST

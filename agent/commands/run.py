@@ -7,38 +7,32 @@ import sys
 import threading
 from collections.abc import Iterator
 from pathlib import Path
-from threading import Event, Thread
-from typing import Final
+from threading import Thread
 
 import click
 
 from fivespot.adapters.node.files import read_file, replace_file
+from fivespot.adapters.node.host import host_identity
+from fivespot.adapters.node.processor_time import processor_times
 from fivespot.adapters.node.service import own_unit
 from fivespot.adapters.node.state_files import DAMAGE
 from fivespot.adapters.node.systemd import notify_ready
+from fivespot.adapters.node.waiting import WaitingFile
 from fivespot.adapters.node.weights import STATE
 from fivespot.adapters.options import setting
 from fivespot.agent.commands.options import Options, shared_options, while_labelled
 from fivespot.agent.commands.status_and_request import socket_option
 from fivespot.agent.config.cluster import configurations
-from fivespot.agent.config.file import UnusableConfig, load_armed
-from fivespot.agent.config.lists import FileList, NodeList
-from fivespot.agent.daemon.answers import Answers
-from fivespot.agent.daemon.effects.node import Reporter
-from fivespot.agent.daemon.effects.sleep_lock import SleepLock
-from fivespot.agent.daemon.effects.wake_timer import WakeAlarm
-from fivespot.agent.daemon.keeping import Keeper
-from fivespot.agent.daemon.monitors.memory import MemoryDuty
-from fivespot.agent.daemon.monitors.processes import Watcher
-from fivespot.agent.daemon.presence import OwnerPresence
-from fivespot.agent.daemon.removal import end_when_removed
+from fivespot.agent.config.file import load_armed
+from fivespot.agent.daemon.answers import Answers, open_socket
+from fivespot.agent.daemon.effects.files import StateFiles
+from fivespot.agent.daemon.wiring import Daemon, Surroundings
 from fivespot.agent.telemetry import Telemetry
+from fivespot.core.agent.config.errors import UnusableConfig
 from fivespot.core.agent.config.node_list import COPY_PATH, FLAG
 from fivespot.core.agent.install.units import REMOVED, is_old_by_hand
 from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME
-
-_HUNG: Final = 30
-"""Seconds without a step of the watcher after which the agent ends."""
+from fivespot.core.agent.state import Settings
 
 
 @click.command("run", short_help="Watch for the owner, and request this machine back.")
@@ -135,56 +129,51 @@ def command(
     DAMAGE.write = functools.partial(telemetry.log, "warning")
     if from_cluster:
         _copy_from_cluster(options, telemetry)
-    source = NodeList(list_copy, telemetry) if options.from_node else FileList(options.config)
-    listed = source.take if isinstance(source, NodeList) else lambda _: False
-    presence, alarm, reporter = OwnerPresence(), WakeAlarm(telemetry), None
-    sleep_lock = SleepLock(telemetry, presence)
-    if not dry_run:
-        memory = MemoryDuty(options.client(), owner_first_dir, socket.with_name(OWN_PODS_NAME), telemetry)
-        reporter = Reporter(
-            options.client(),
-            options.host(),
-            telemetry,
-            listed=listed,
-            duties=(presence, sleep_lock, alarm, memory),
-            keeper=Keeper(list_copy.parent, telemetry),
-            unit=owner_first_dir,
-        )
-        memory.on_news = reporter.ticked
-    watcher = Watcher(
-        source,
-        options.procfs,
-        options.choice,
-        telemetry=telemetry,
-        submit=reporter.submit if reporter else lambda *_: True,
-        scanned=reporter.scanned if reporter and not once else lambda _: None,
-        newly_armed=reporter.newly_armed if reporter else Event(),
-        presence=presence,
-        ticked=reporter.ticked if reporter else lambda: None,
-        load_cgroups=options.load_cgroups,
+    is_service = not (dry_run or once)
+    settings = Settings(
+        host=None if dry_run else options.host(),
+        list_file=None if options.from_node else options.config,
+        dry_run=dry_run,
+        once=once,
+        while_exists="" if once else _file_to_watch(while_exists, telemetry),
+        while_labelled=while_labelled and is_service,
     )
+    server = open_socket(socket, telemetry) if is_service else None
+    waiting = WaitingFile(
+        socket.with_suffix(".waiting"), f"{host_identity().boot_id} {options.client().name}"
+    )
+    around = Surroundings(
+        new_client=options.client,
+        procfs=options.procfs,
+        choice=options.choice,
+        processor_times=functools.partial(processor_times, options.load_cgroups),
+        # Only the socket shows that no other agent uses the file of the waiting matches.
+        files=StateFiles(list_copy, None if server is None else waiting, telemetry),
+        owner_first_dir=owner_first_dir,
+        own_pods=socket.with_name(OWN_PODS_NAME),
+        telemetry=telemetry,
+    )
+    daemon = Daemon(settings, around)
     if once:
-        if reporter:
-            reporter.look()
-        watcher.scan()
-        if reporter:
-            reporter.look()
-        sys.exit(0 if (reporter.requested if reporter else telemetry.matches) else 1)
+        daemon.run_once()
+        node = daemon.store.state.known.node
+        is_requested = telemetry.matches > 0 if dry_run else node is not None and node.requested
+        sys.exit(0 if is_requested else 1)
     if metrics_port:
         telemetry.serve(bind_address, metrics_port)
-    if reporter:
-        Answers(reporter, watcher, sleep_lock, alarm, options.procfs).serve(socket, telemetry)
-        watchdog = functools.partial(_end_if_hung, watcher, telemetry)
-        Thread(target=reporter.run, args=(watchdog,), name="reporter", daemon=True).start()
+    if server is not None:
+        Answers(daemon, options.procfs, telemetry).serve(server)
     notify_ready()
+    daemon.run()
+
+
+def _file_to_watch(while_exists: str | None, telemetry: Telemetry) -> str:
+    """Return the file of --while-exists; empty without one."""
     if while_exists and is_old_by_hand(own_unit()):
-        telemetry.log(
-            "warning", "the unit is from 0.1.0, so --while-exists is ignored; run `5spot-agent install` again"
-        )
-    elif while_exists or while_labelled:
-        file, labelled = Path(while_exists) if while_exists else None, reporter if while_labelled else None
-        Thread(target=end_when_removed, args=(file, labelled, telemetry), name="removal", daemon=True).start()
-    watcher.run()
+        text = "the unit is from 0.1.0, so --while-exists is ignored; run `5spot-agent install` again"
+        telemetry.log("warning", text)
+        return ""
+    return while_exists or ""
 
 
 def _copy_from_cluster(options: Options, telemetry: Telemetry) -> None:
@@ -203,16 +192,6 @@ def _follow(changes: Iterator[bytes], config: Path) -> None:
     for text in changes:
         if text != read_file(config):
             replace_file(config, text)
-
-
-def _end_if_hung(watcher: Watcher, telemetry: Telemetry) -> None:
-    """Exit, so that systemd or the kubelet restarts us. Signal handlers need the main thread, which hangs."""
-    if watcher.stalled_for > _HUNG:
-        telemetry.log(
-            "error",
-            f"a read has hung for {_HUNG} seconds, so the agent ends; check the host's network mounts",
-        )
-        os._exit(1)
 
 
 def _end_process(failure: threading.ExceptHookArgs) -> None:

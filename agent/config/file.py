@@ -2,16 +2,26 @@
 
 from pathlib import Path
 
+from fivespot.adapters.node.files import file_stamp
+from fivespot.core.agent.config.errors import NothingToMatch, UnusableConfig
 from fivespot.core.agent.config.file import MAX_BYTES, AgentConfig, InvalidConfig, parse
-from fivespot.core.errors import FivespotError
 
 
-class UnusableConfig(FivespotError):  # noqa: N818 - it states a fact about the file
-    """The configuration file is missing, unreadable or refused; the message names it and says what to do."""
+class ListFile:
+    """The file with an agent's own list."""
 
+    def __init__(self, path: str) -> None:
+        self._path = path
+        self._stamp: object = None
 
-class NothingToMatch(UnusableConfig):
-    """There is no configuration, or it has no pattern."""
+    def has_changed(self) -> bool:
+        """Whether the file has changed since the last `load`."""
+        return file_stamp(self._path) != self._stamp
+
+    def load(self) -> AgentConfig:
+        """Return the list. Raise NothingToMatch without one, and UnusableConfig if it is refused."""
+        self._stamp = file_stamp(self._path)
+        return load_armed(self._path)
 
 
 def load_armed(path: str) -> AgentConfig:

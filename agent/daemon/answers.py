@@ -1,9 +1,9 @@
 """The running agent's answers to `5spot-agent status` and `request`."""
 
 import atexit
-import functools
 import json
-from datetime import UTC, datetime
+import socket
+from datetime import datetime
 from pathlib import Path
 from threading import Thread
 from typing import Final
@@ -14,18 +14,17 @@ from fivespot.adapters.node import local_socket
 from fivespot.adapters.node.local_socket import Caller
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.agent.daemon.desk_user import DeskUser
-from fivespot.agent.daemon.effects.node import Reporter
-from fivespot.agent.daemon.effects.sleep_lock import SleepLock
-from fivespot.agent.daemon.effects.wake_timer import WakeAlarm
-from fivespot.agent.daemon.monitors.processes import Watcher
+from fivespot.agent.daemon.wiring import Daemon
 from fivespot.agent.telemetry import Telemetry
+from fivespot.core.agent.events import Event, HostRequested, KeepRequested, StatusAsked
 from fivespot.core.agent.owner import by_hand
 from fivespot.core.agent.owner.authors import Asker
 from fivespot.core.agent.owner.by_hand import Answer
 from fivespot.core.agent.owner.keeping import CANCELLED, why_not_until
-from fivespot.core.agent.owner.status import Loan, status_lines
+from fivespot.core.agent.owner.status import Loan
+from fivespot.core.agent.rules.keeps import own_end
+from fivespot.core.agent.view import loan_of, status_of
 from fivespot.core.instant import LAST_SECOND, from_seconds
-from fivespot.core.protocol.request import KEEP_REASON
 
 STATUS: Final = b"status"
 REQUEST: Final = b"request"
@@ -33,108 +32,101 @@ KEEP: Final = b"keep"
 """A blank and Unix seconds follow."""
 CANCEL: Final = b"cancel"
 _COMMANDS: Final = {REQUEST: "`request`", KEEP: "`request --until`", CANCEL: "`request --cancel`"}
-_PATIENCE: Final = 3.0
+_ANSWER_TIMEOUT: Final = 3.0
 """Seconds for which an answer waits for the API server, and for logind."""
-_HANGS: Final = 10.0
-"""Seconds without a step of the watcher after which `status` says that it hangs."""
 
 
-@attrs.frozen
+def open_socket(path: Path, telemetry: Telemetry) -> socket.socket | None:
+    """Return the agent's socket; None if it cannot have one, as in a pod. It still does all else."""
+    try:
+        server = local_socket.listen(path)
+    except OSError as error:
+        telemetry.log("info", f"`status` and `request` are not available: {path}: {error.strerror or error}")
+        return None
+    atexit.register(path.unlink, missing_ok=True)
+    return server
+
+
 class Answers:
-    """Answers the callers of the agent's socket from the parts of the agent."""
+    """Turns a caller's question into an event, and answers with a view of the state after the next sync."""
 
-    _reporter: Reporter
-    _watcher: Watcher
-    _sleep_lock: SleepLock
-    _alarm: WakeAlarm
-    _procfs: Procfs
-    _desk_user: DeskUser = attrs.field(factory=DeskUser, init=False)
+    def __init__(self, daemon: Daemon, procfs: Procfs, telemetry: Telemetry) -> None:
+        self._daemon = daemon
+        self._store = daemon.store
+        self._procfs = procfs
+        self._telemetry = telemetry
+        self._desk_user = DeskUser()
 
-    def serve(self, path: Path, telemetry: Telemetry) -> None:
-        """Answer in a thread. Without its socket, as in a pod, the agent still does all else."""
-        try:
-            server = local_socket.listen(path)
-        except OSError as error:
-            telemetry.log(
-                "info", f"`status` and `request` are not available: {path}: {error.strerror or error}"
-            )
-            return
-        atexit.register(path.unlink, missing_ok=True)
-        # The socket shows that no other agent uses this file.
-        self._reporter.keep_in(path.with_suffix(".waiting"))
-        answer = functools.partial(self._encoded, telemetry)
-        Thread(target=local_socket.serve, args=(server, answer), name="owner", daemon=True).start()
+    def serve(self, server: socket.socket) -> None:
+        """Answer in a thread."""
+        Thread(target=local_socket.serve, args=(server, self._encoded), name="owner", daemon=True).start()
 
-    def _encoded(self, telemetry: Telemetry, question: bytes, caller: Caller) -> bytes:
-        answer = self._status() if question == STATUS else self._change(question, caller, telemetry)
-        return json.dumps(answer).encode()
+    def answer(self, question: bytes, caller: Caller) -> Answer:
+        """Return the answer. What it confirms outlasts a restart of the agent."""
+        answer = self._status() if question == STATUS else self._change(question, caller)
+        self._daemon.flush()
+        return answer
+
+    def _encoded(self, question: bytes, caller: Caller) -> bytes:
+        return json.dumps(self.answer(question, caller)).encode()
 
     def _status(self) -> Answer:
-        watcher = self._watcher
-        failures = {
-            trigger: f"{trigger.word} has not answered yet" if source.problem is None else source.problem
-            for trigger, source in watcher.sources.items()
-        }
-        loan, hangs = self._loan(), watcher.stalled_for > _HANGS
-        config = attrs.evolve(watcher.config, triggers=watcher.triggers)
-        lines = status_lines(loan, config, hangs=hangs, failures=failures, source=watcher.source.name)
-        return Answer(ok=True, lines=[*lines, *filter(None, (it.detail for it in watcher.sources.values()))])
+        loan = self._loan_after(StatusAsked())
+        return Answer(ok=True, lines=status_of(self._store.state, self._store.clocks(), loan))
 
-    def _change(self, question: bytes, caller: Caller, telemetry: Telemetry) -> Answer:
+    def _change(self, question: bytes, caller: Caller) -> Answer:
         verb, _, seconds = question.partition(b" ")
         if question not in {REQUEST, CANCEL} and not (verb == KEEP and seconds.isdigit()):
             return Answer(ok=False, lines=["The running agent does not know this command."])
-        group, facts = self._watcher.config.request_group, Procfs().read(caller.pid)
+        group = self._store.state.scans.config.request_group
+        facts = Procfs().read(caller.pid)
         asker = Asker(caller.uid, is_privileged=caller.uid == 0 or caller.is_in(group))
-        allowed = asker.is_privileged or self._desk_user.has_uid(caller.uid, _PATIENCE)
+        allowed = asker.is_privileged or self._desk_user.has_uid(caller.uid, _ANSWER_TIMEOUT)
         refused = by_hand.refusal(facts, is_allowed=allowed, group=group)
         until = from_seconds(min(int(seconds or 0), LAST_SECOND))
-        if verb == KEEP and not refused and (problem := why_not_until(until, datetime.now(UTC))):
+        if verb == KEEP and not refused and (problem := why_not_until(until, self._store.clocks().now)):
             refused = f"--until is refused: {problem}."
         if refused:
-            telemetry.log("warning", f"refused {_COMMANDS[verb]}: {refused}", uid=caller.uid)
+            self._telemetry.log("warning", f"refused {_COMMANDS[verb]}: {refused}", uid=caller.uid)
             return Answer(ok=False, lines=[refused])
         if question == REQUEST:
-            self._reporter.submit(f"owner-request: uid {caller.uid}")
-            return by_hand.answer_to_request(self._loan())
+            return by_hand.answer_to_request(self._loan_after(HostRequested(caller.uid)))
         return self._cancel(asker, group) if question == CANCEL else self._keep(until, asker, group)
 
     def _cancel(self, asker: Asker, group: str) -> Answer:
-        before = self._loan()
-        author, loan = self._reporter.keeper.ask(CANCELLED, asker), self._loan()
+        before = self._loan_after(StatusAsked())
+        author, loan = self._request_keep(CANCELLED, asker)
         if author is not None:
             return by_hand.answer_to_overruled(author, group)
         return by_hand.answer_to_cancel(before, loan)
 
     def _keep(self, until: datetime, asker: Asker, group: str) -> Answer:
-        now, keeper = datetime.now(UTC), self._reporter.keeper
-        was_kept = (keeper.waiting(None, now) or now) > now
+        was_kept = own_end(self._store.state, self._store.clocks()) is not None
         if was_kept and not asker.is_privileged:
             # An administrator may just have removed the other user's end from the Node.
-            self._reporter.loan(_PATIENCE)
-        author = keeper.ask(until, asker)
-        # A Node of Cluster API cannot be kept, but it is given back.
-        self._reporter.submit(KEEP_REASON)
-        loan = self._loan()
+            self._loan_after(StatusAsked())
+        author, loan = self._request_keep(until, asker)
         if author is not None:
             return by_hand.answer_to_overruled(author, group)
-        # The Node of a kept host will register again.
-        if loan.node is None and loan.is_settled and not was_kept:
-            keeper.ask(CANCELLED, asker)
+        if by_hand.has_nothing_to_keep(loan, was_kept=was_kept):
+            self._store.send(KeepRequested(CANCELLED, asker))
             loan = attrs.evolve(loan, waiting_until=None)
         return by_hand.answer_to_until(loan)
 
-    def _loan(self) -> Loan:
+    def _request_keep(self, until: datetime, asker: Asker) -> tuple[int | None, Loan]:
+        """Return the uid of the user who overrules this request, if any, and the loan after it."""
+        asked_at = self._store.clocks().uptime
+        state = self._store.send(KeepRequested(until, asker))
+        return state.keeping.overruled_by, self._loan_since(asked_at)
+
+    def _loan_after(self, event: Event) -> Loan:
+        asked_at = self._store.clocks().uptime
+        self._store.send(event)
+        return self._loan_since(asked_at)
+
+    def _loan_since(self, asked_at: float) -> Loan:
         """Return the loan. Pods can lack a Node: after a failed reset, or with a wrong --node-name."""
-        loan = self._reporter.loan(_PATIENCE)
-        signs, away = self._watcher.presence.now()
-        running = loan.node is None and bool(self._procfs.kubernetes_process())
-        return attrs.evolve(
-            loan,
-            runs_kubernetes=running,
-            signs=signs,
-            away=away,
-            sleep=self._sleep_lock.state,
-            alarm=self._alarm.armed,
-            alarm_problem=self._alarm.problem,
-        )
+        self._store.await_sync(asked_at, _ANSWER_TIMEOUT)
+        state = self._store.state
+        runs_kubernetes = state.known.node is None and self._procfs.kubernetes_process() is not None
+        return loan_of(state, self._store.clocks(), asked_at, runs_kubernetes=runs_kubernetes)

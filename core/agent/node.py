@@ -10,10 +10,10 @@ import attrs
 
 from fivespot.core.api.duration import Duration
 from fivespot.core.instant import instant_or_none, later
-from fivespot.core.names import AGENT_CONFIG, LENT_SINCE, RECLAIM_HOLD
+from fivespot.core.names import AGENT_CONFIG, CLAIMED_BY, LENT_SINCE, RECLAIM_HOLD
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.heartbeat import Heartbeat
-from fivespot.core.protocol.marks import is_closed, is_labelled
+from fivespot.core.protocol.marks import is_closed, is_labelled, is_managed
 from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import Cause, cause_in, read_request
 
@@ -56,7 +56,9 @@ class NodeState:
         lent_for: whole seconds from `lent_since` to the API server's time; None if unknown.
         requested_at: the time in the request.
         hold: the cause of the hold that keeps it closed.
-        has_pods: whether pods of borrowers run there although it is closed.
+        pods: those of borrowers that it has although it is closed; None if the controller reports none.
+        managed: whether a machine may act on it. Otherwise no controller answers a request.
+        claimed: whether a machine lends it by `spec.node`.
         away_for: `spec.reclaim.awayFor` of its machine.
         load_limit: `spec.reclaim.onLoad`, in cores.
         skew: how far the API server's clock is ahead of the host's.
@@ -78,7 +80,9 @@ class NodeState:
     config: str = ""
     requested_at: datetime | None = None
     hold: Cause | None = None
-    has_pods: bool = False
+    pods: ClosedPods | None = None
+    managed: bool = True
+    claimed: bool = False
     away_for: Duration | None = None
     load_limit: float | None = None
     skew: timedelta = timedelta()
@@ -95,7 +99,7 @@ class NodeState:
     @property
     def is_idle(self) -> bool:
         """Whether it is closed, and has no pod that a request would end."""
-        return self.closed and not self.has_pods
+        return self.closed and self.pods is not ClosedPods.STOPPABLE
 
     def is_asked(self, now: datetime) -> bool:
         """Whether the controller wants to know if the owner is away."""
@@ -131,6 +135,7 @@ def node_state(
     request = read_request(marks.annotations, metadata["uid"])
     info = node.get("status", {}).get("nodeInfo", {})
     taints = [(taint["key"], taint["effect"]) for taint in node.get("spec", {}).get("taints") or ()]
+    closed = is_closed(taints, marks.annotations)
     return NodeState(
         uid=metadata["uid"],
         resource_version=metadata["resourceVersion"],
@@ -142,11 +147,13 @@ def node_state(
         heartbeat=keys.HEARTBEAT.on(marks),
         config=marks.annotations.get(AGENT_CONFIG, ""),
         age=_seconds_since(instant_or_none(metadata.get("creationTimestamp")), server_time) or 0.0,
-        closed=is_closed(taints, marks.annotations),
+        closed=closed,
         lent_since=marks.annotations.get(LENT_SINCE, ""),
         lent_for=_seconds_since(keys.LENT_SINCE.on(marks), server_time),
         hold=_cause_of_hold(marks.annotations[RECLAIM_HOLD]) if RECLAIM_HOLD in marks.annotations else None,
-        has_pods=keys.HAS_PODS.on(marks) is ClosedPods.STOPPABLE,
+        pods=keys.HAS_PODS.on(marks) if closed else None,
+        managed=is_managed(marks.labels, marks.annotations, closed=closed),
+        claimed=CLAIMED_BY in marks.annotations,
         away_for=keys.AWAY_FOR.on(marks),
         load_limit=keys.ON_LOAD.on(marks),
         skew=skew,

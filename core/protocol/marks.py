@@ -4,10 +4,22 @@ from collections.abc import Iterable, Mapping
 from datetime import timedelta
 from typing import Any, Final
 
-from fivespot.core.names import AGENT_LABEL, AGENT_LABEL_VALUE, CLOSED_TAINT, LENT_SINCE
+from fivespot.core.names import (
+    AGENT_LABEL,
+    AGENT_LABEL_VALUE,
+    CLAIMED_BY,
+    CLOSED_TAINT,
+    CONSENT,
+    K0SMOTRON_MACHINE,
+    LENT,
+    LENT_SINCE,
+    NODE_MACHINE,
+)
 
 LONGEST_KEEP: Final = timedelta(days=7)
 """How far ahead `kept-until` may be."""
+LEASE: Final = timedelta(hours=2)
+"""For how long a mark counts that the controller does not renew."""
 
 
 def is_labelled(labels: Mapping[str, str]) -> bool:
@@ -18,6 +30,18 @@ def is_labelled(labels: Mapping[str, str]) -> bool:
 def is_closed(taints: Iterable[tuple[str, str]], annotations: Mapping[str, str]) -> bool:
     """Whether the Node of `spec.node` is not lent: it is closed and drained. `taints`: keys and effects."""
     return LENT_SINCE not in annotations and (CLOSED_TAINT, "NoSchedule") in taints
+
+
+def has_capi_marks(labels: Mapping[str, str], annotations: Mapping[str, str]) -> bool:
+    """Whether Cluster API or k0smotron has marked the Node as a Machine's."""
+    return bool(annotations.get(NODE_MACHINE) or labels.get(K0SMOTRON_MACHINE))
+
+
+def is_managed(labels: Mapping[str, str], annotations: Mapping[str, str], *, closed: bool) -> bool:
+    """Whether the Node shows that a machine may act on it. A plain Node needs a claim, and its consent."""
+    if closed or LENT_SINCE in annotations or CLAIMED_BY in annotations:
+        return CONSENT in labels and annotations.get(CLAIMED_BY, "").startswith(f"{labels[CONSENT]}/")
+    return has_capi_marks(labels, annotations) or is_labelled(labels) or LENT in labels
 
 
 def node_patch(uid: str, annotations: Mapping[str, str | None], resource_version: str = "") -> dict[str, Any]:

@@ -1,31 +1,23 @@
-"""An API server with the Node of this host, and a reporter for it."""
+"""An API server with the Node of this host, and an agent for it."""
 
 import asyncio
-import functools
-import io
 from collections.abc import AsyncIterator, Awaitable, Callable
-from contextlib import AbstractContextManager, asynccontextmanager, closing
+from contextlib import AbstractContextManager, asynccontextmanager
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from typing import Any
 
 import attrs
 
-from fivespot.adapters.sandbox.virtual_time import VirtualClock
-from fivespot.agent.daemon.effects.node import Reporter
-from fivespot.agent.kube.access import find_access
-from fivespot.agent.kube.client import NodeClient
-from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.instant import format_instant
-from fivespot.core.names import RECLAIM_REASON, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
+from fivespot.core.names import CLAIMED_BY, RECLAIM_REASON, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
 from tests.agent.running import AGENT, RunningAgent, agent
+from tests.agent.stepped import HostClocks, SteppedAgent
 from tests.support.faultyapi import FakeApi, fake_api
 from tests.support.faultyapi.faults import Answer
 
 HOST = HostIdentity(machine_id="m1", system_uuid="ABC", boot_id="b1")
-NO_UNIT = Path("/nonexistent")
-"""In place of the folder of `owner-first`, which this computer may run."""
 NO_NODE = Answer(404, "NotFound", details={"name": "desk-7", "kind": "nodes"})
 ANNOTATIONS = (RECLAIM_REQUESTED, RECLAIM_REASON, RECLAIM_REQUESTED_AT)
 
@@ -38,13 +30,18 @@ def node(name: str = "desk-7", host: HostIdentity = HOST, **annotations: str) ->
 
 @attrs.define
 class Scene:
-    """A fake API server, and the reporter under test."""
+    """A fake API server, and the agent under test."""
 
     api: FakeApi
     kubeconfig: Path
-    status: Telemetry
-    reporter: Reporter
-    clock: VirtualClock
+    stepped: SteppedAgent
+    clock: HostClocks
+
+    def restart(self, **settings: Any) -> SteppedAgent:
+        """Replace the agent in this process by a new one."""
+        self.stepped.close()
+        self.stepped = SteppedAgent(self.kubeconfig.parent, self.clock, **{"host": HOST, **settings})
+        return self.stepped
 
     def agent(
         self, config: str, *options: str, program: Path = AGENT
@@ -71,14 +68,18 @@ class Scene:
             creationTimestamp=format_instant(datetime.now(UTC) - timedelta(seconds=seconds)), **metadata
         )
 
-    async def look(self) -> bool:
-        """One pass of the reporter."""
-        return await asyncio.to_thread(self.reporter.look)
+    async def sync(self) -> bool:
+        """Let the agent sync with the Node. Return whether that needs no retry."""
+        return await asyncio.to_thread(self.stepped.sync)
+
+    async def ask(self, question: str, *ids: int) -> tuple[bool, str]:
+        """Return the agent's answer to a user with this uid and these groups."""
+        return await asyncio.to_thread(self.stepped.ask, question, *ids)
 
     def annotations(self, name: str = "desk-7") -> dict[str, str]:
-        """The annotations of a Node."""
+        """The annotations of a Node, without its claim."""
         found: dict[str, str] = self.stored(name)["metadata"].get("annotations") or {}
-        return found
+        return {key: text for key, text in found.items() if key != CLAIMED_BY}
 
     def stored(self, name: str = "desk-7") -> dict[str, Any]:
         """A Node in the server's store."""
@@ -97,18 +98,18 @@ class Scene:
 
 
 @asynccontextmanager
-async def scene(folder: Path, host: HostIdentity | None = HOST) -> AsyncIterator[Scene]:
-    """A server with the Node desk-7, and a reporter that has not asked yet."""
+async def scene(folder: Path, **settings: Any) -> AsyncIterator[Scene]:
+    """A server with the Node desk-7, and an agent that has not asked yet."""
     async with fake_api(tls=True) as api:
         api.create("v1", "nodes", node())
         kubeconfig = folder / "kubeconfig"
         kubeconfig.write_text(api.kubeconfig())
-        status = Telemetry(as_json=False, stream=io.StringIO())
-        client = NodeClient("desk-7", functools.partial(find_access, str(kubeconfig)))
-        clock = VirtualClock(datetime.now(UTC))
-        with closing(client):
-            reporter = Reporter(client, host, status, clock.monotonic, unit=NO_UNIT)
-            yield Scene(api, kubeconfig, status, reporter, clock)
+        stepped = SteppedAgent(folder, **{"host": HOST, **settings})
+        made = Scene(api, kubeconfig, stepped, stepped.clock)
+        try:
+            yield made
+        finally:
+            made.stepped.close()
 
 
 def run(story: Callable[[Scene], Awaitable[None]], folder: Path, **options: Any) -> None:

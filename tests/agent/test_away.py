@@ -1,47 +1,27 @@
 """The agent answers whether its owner is away, and delivers `request --until`."""
 
 import asyncio
-import functools
 import os
 import time
-from collections.abc import Iterator
-from contextlib import closing, contextmanager
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
 
-from fivespot.agent.daemon.effects.node import Reporter
-from fivespot.agent.daemon.keeping import Keeper
-from fivespot.agent.daemon.presence import OwnerPresence
-from fivespot.agent.kube.access import find_access
-from fivespot.agent.kube.client import NodeClient
-from fivespot.agent.telemetry import Telemetry
+from fivespot.adapters.node.waiting import read_keep
 from fivespot.core import names
 from fivespot.core.agent.owner.keeping import CANCELLED
-from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.instant import format_instant, parse_instant
 from fivespot.core.protocol.request import KEEP_REASON
 from tests.adapters.node.started import program, running, unique
-from tests.agent.nodes import HOST, NO_NODE, NO_UNIT, Scene, run
-from tests.agent.test_closed_node import close, lend, scan, until
+from tests.agent.nodes import NO_NODE, Scene, run
+from tests.agent.stepped import SteppedAgent
+from tests.agent.test_closed_node import close, lend, until
 from tests.agent.test_owner_commands import ask
 from tests.support.faultyapi.faults import Answer
 
 ASKED = {names.AWAY_FOR: "10s", names.WANTED_UNTIL: "2999-01-01T00:00:00Z"}
 MORNING = (datetime.now(UTC) + timedelta(hours=13)).replace(microsecond=0)
-
-
-@contextmanager
-def started(scene: Scene, **more: object) -> Iterator[OwnerPresence]:
-    """Give the scene a new reporter with its parts, as after a start of the agent."""
-    presence, keeper = OwnerPresence(scene.clock.monotonic), Keeper(scene.list_copy.parent, scene.status)
-    with closing(NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))) as client:
-        more.setdefault("unit", NO_UNIT)
-        scene.reporter = Reporter(
-            client, HOST, scene.status, scene.clock.monotonic, duties=[presence], keeper=keeper, **more
-        )
-        yield presence
 
 
 def words(scene: Scene) -> list[str]:
@@ -50,24 +30,20 @@ def words(scene: Scene) -> list[str]:
 
 def test_closed_node_gets_an_answer_only_while_it_asks(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
-        async def watch(seconds: int, *signs: Sign) -> tuple[list[str], int]:
-            for _ in range(seconds):
-                scene.clock.advance(1)
-                presence.checked(signs)
-            scan(scene)
-            await scene.look()
+        async def watch(seconds: int) -> tuple[list[str], int]:
+            scene.stepped.watch(seconds)
+            await scene.sync()
             return words(scene), scene.patches()
 
-        with started(scene) as presence:
-            for marks in ({names.AWAY_FOR: "10s"}, ASKED | {names.WANTED_UNTIL: "2020-01-01T00:00:00Z"}):
-                close(scene, **marks)
-                assert await watch(20) == ([], 0)
-            close(scene, **ASKED)
-            assert await watch(1) == (["away-for", "owner-away"], 1)
-            presence.interrupt()
-            assert await watch(0) == (["away-for"], 2)
-            assert await watch(5, Sign.PROGRAM) == await watch(10) == (["away-for"], 2)
-            assert await watch(1) == (["away-for", "owner-away"], 3)
+        for marks in ({names.AWAY_FOR: "10s"}, ASKED | {names.WANTED_UNTIL: "2020-01-01T00:00:00Z"}):
+            close(scene, **marks)
+            assert await watch(20) == ([], 0)
+        close(scene, **ASKED)
+        assert await watch(1) == (["away-for", "owner-away"], 1)
+        assert scene.stepped.state.sync.tick_at < scene.clock.uptime + 1, "a loan is about to begin"
+        scene.stepped.submit("process-match: cc")
+        assert await watch(0) == await watch(10) == (["away-for"], 2)
+        assert await watch(1) == (["away-for", "owner-away"], 3)
 
     run(story, tmp_path)
 
@@ -93,16 +69,16 @@ def test_end_that_is_not_delivered_outlasts_a_restart(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         close(scene)
         outage = scene.api.faults.add(Answer(503), times=None)
-        with started(scene):
-            scene.reporter.keeper.ask(MORNING)
-            assert not await scene.look()
+        scene.restart()
+        scene.stepped.keep(MORNING)
+        assert not await scene.sync()
         outage.remove()
-        with started(scene):
-            await scene.look()
+        scene.restart()
+        await scene.sync()
         assert scene.annotations() == {names.KEPT_UNTIL: format_instant(MORNING)}
         close(scene)
-        with started(scene):
-            await scene.look()
+        scene.restart()
+        await scene.sync()
         assert scene.annotations() == {}, "an administrator's removal stays"
 
     run(story, tmp_path)
@@ -113,7 +89,7 @@ def test_kept_node_that_an_older_controller_lends_is_requested(tmp_path: Path) -
         for end, reason in ((MORNING - timedelta(days=1), None), (MORNING, KEEP_REASON)):
             lend(scene)
             scene.change(annotations=scene.annotations() | {names.KEPT_UNTIL: format_instant(end)})
-            await scene.look()
+            await scene.sync()
             assert scene.annotations().get(names.RECLAIM_REASON) == reason
 
     run(story, tmp_path)
@@ -122,14 +98,14 @@ def test_kept_node_that_an_older_controller_lends_is_requested(tmp_path: Path) -
 def test_end_waits_for_a_node_but_not_for_one_of_cluster_api(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         missing = scene.api.faults.add(NO_NODE, times=None)
-        with started(scene):
-            for end, waiting in ((CANCELLED, None), (MORNING, MORNING)):
-                scene.reporter.keeper.ask(end)
-                await scene.look()
-                assert scene.reporter.loan(0).waiting_until == waiting
-            missing.remove()
-            await scene.look()
-            assert (scene.reporter.keeper.keep, scene.patches()) == (None, 0)
+        scene.restart()
+        for end, waiting in ((CANCELLED, None), (MORNING, MORNING)):
+            scene.stepped.keep(end)
+            await scene.sync()
+            assert scene.stepped.loan.waiting_until == waiting
+        missing.remove()
+        await scene.sync()
+        assert (scene.stepped.state.keeping.keep, scene.patches()) == (None, 0)
 
     run(story, tmp_path)
 
@@ -137,14 +113,14 @@ def test_end_waits_for_a_node_but_not_for_one_of_cluster_api(tmp_path: Path) -> 
 def test_end_waits_until_a_new_node_is_claimed(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         close(scene)
-        with started(scene):
-            await scene.look()
-            scene.api.world.store.get("nodes", ("", "desk-7"))["spec"] = {}
-            scene.change(uid="without the taint")
-            scene.reporter.keeper.ask(MORNING)
-            await scene.look()
-            close(scene)
-            await scene.look()
+        scene.restart()
+        await scene.sync()
+        scene.api.world.store.get("nodes", ("", "desk-7"))["spec"] = {}
+        scene.change(uid="without the taint")
+        scene.stepped.keep(MORNING)
+        await scene.sync()
+        close(scene)
+        await scene.sync()
         assert scene.annotations()[names.KEPT_UNTIL] == format_instant(MORNING)
 
     run(story, tmp_path)
@@ -155,16 +131,16 @@ def test_new_node_gets_the_end_before_a_heartbeat(tmp_path: Path) -> None:
         async def registers(uid: str) -> dict[str, str]:
             close(scene, **ASKED)
             scene.change(uid=uid)
-            with started(scene):
-                await scene.look()
-                scan(scene)
-                await scene.look()
+            scene.restart()
+            await scene.sync()
+            scene.stepped.check()
+            await scene.sync()
             return scene.annotations()
 
         close(scene)
-        with started(scene):
-            scene.reporter.keeper.ask(MORNING)
-            await scene.look()
+        scene.restart()
+        scene.stepped.keep(MORNING)
+        await scene.sync()
         assert not scene.list_copy.with_name("kept-until").exists(), "0.4.0 would write it again"
         down = scene.api.faults.add(Answer(500), verb="patch", times=2)
         assert await registers("second") == ASKED
@@ -178,10 +154,13 @@ def test_new_node_gets_the_end_before_a_heartbeat(tmp_path: Path) -> None:
 
 def test_files_of_the_keep_suit_the_previous_release(tmp_path: Path) -> None:
     def after_start(now: datetime) -> datetime | None:
-        return Keeper(tmp_path, status).waiting(None, now)
+        keep = read_keep(file.parent)
+        return keep and keep.waiting(None, now, agent.clock.uptime)
 
-    status, file, now = Telemetry(as_json=False), tmp_path / "kept-until", datetime.now(UTC)
-    Keeper(tmp_path, status).ask(MORNING)
+    agent = SteppedAgent(tmp_path)
+    file = tmp_path / "state/kept-until"
+    now = datetime.now(UTC)
+    agent.keep(MORNING)
     assert parse_instant(file.read_text().strip()) == MORNING
     year = timedelta(days=365)
     assert abs(after_start(now + year) - year - MORNING) < timedelta(hours=1)
@@ -196,16 +175,29 @@ def test_files_of_the_keep_suit_the_previous_release(tmp_path: Path) -> None:
 @pytest.mark.parametrize(("code", "lasts"), [(500, False), (403, True), (422, True)])
 def test_failed_end_does_not_stop_the_request(tmp_path: Path, code: int, lasts: bool) -> None:
     async def story(scene: Scene) -> None:
-        with started(scene):
-            scene.reporter.keeper.ask(MORNING)
-            for expected in (False, lasts):
-                lend(scene, 3600)
-                scene.api.faults.add(Answer(code), verb="patch")
-                await scene.look()
-                assert (scene.annotations()[names.RECLAIM_REASON] != KEEP_REASON) is expected
-            assert scene.reporter.loan(0).refused is lasts
-            await scene.look()
+        scene.restart()
+        scene.stepped.keep(MORNING)
+        for expected in (False, lasts):
+            lend(scene, 3600)
+            scene.api.faults.add(Answer(code), verb="patch")
+            await scene.sync()
+            assert (scene.annotations()[names.RECLAIM_REASON] != KEEP_REASON) is expected
+        assert scene.stepped.loan.refused is lasts
+        await scene.sync()
         assert scene.annotations()[names.KEPT_UNTIL] == format_instant(MORNING)
+
+    run(story, tmp_path)
+
+
+def test_cancel_during_the_write_of_an_end_counts(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene)
+        scene.stepped.keep(MORNING)
+        await asyncio.to_thread(scene.stepped.call)
+        scene.stepped.keep(CANCELLED)
+        for _ in range(2):
+            await scene.sync()
+        assert (scene.patches(), scene.annotations()) == (2, {})
 
     run(story, tmp_path)
 
@@ -213,9 +205,10 @@ def test_failed_end_does_not_stop_the_request(tmp_path: Path, code: int, lasts: 
 def test_match_during_each_read_stops_no_answer(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         close(scene, **ASKED)
-        with started(scene, listed=lambda _: scene.reporter.submit("process-match: cc") and False):
-            scan(scene)
-            await scene.look()
+        scene.stepped.check()
+        for _ in range(2):
+            scene.stepped.submit("process-match: cc")
+            await asyncio.to_thread(scene.stepped.call)
         assert words(scene) == ["away-for"]
 
     run(story, tmp_path)

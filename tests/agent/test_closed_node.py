@@ -2,12 +2,9 @@
 
 import asyncio
 import os
-import time
 from collections.abc import Callable
-from contextlib import suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
-from threading import Event
 from typing import Any
 
 import pytest
@@ -18,13 +15,14 @@ from fivespot.core.instant import format_instant
 from fivespot.core.names import (
     AGENT_HEARTBEAT,
     AGENT_LABEL,
+    CLAIMED_BY,
     CLOSED_TAINT,
+    CONSENT,
     HAS_PODS,
     LENT_SINCE,
     RECLAIM_REASON,
     RECLAIM_REQUESTED,
 )
-from fivespot.core.protocol.heartbeat import Heartbeat
 from tests.adapters.node.started import fake_process
 from tests.agent.nodes import Scene, run
 from tests.agent.running import RunningAgent
@@ -34,22 +32,17 @@ from tests.support.faultyapi.faults import Answer
 
 
 def close(scene: Scene, **annotations: str) -> None:
-    """Let the Node be old, have the taint and the agent's label, and only these annotations."""
+    """Let the Node be old and claimed, have the taint and the agent's label, and only these annotations."""
     stored = scene.api.world.store.get("nodes", ("", "desk-7"))
     assert isinstance(stored, dict)
     stored["spec"] = {"taints": [{"key": CLOSED_TAINT, "effect": "NoSchedule"}]}
-    scene.set_age(10**6, labels={AGENT_LABEL: "enabled"}, annotations=annotations)
+    labels = {AGENT_LABEL: "enabled", CONSENT: "default"}
+    scene.set_age(10**6, labels=labels, annotations={CLAIMED_BY: "default/desk-7", **annotations})
 
 
-def lend(scene: Scene, ago: float = 0) -> None:
+def lend(scene: Scene, ago: float = 0, **annotations: str) -> None:
     """Begin a loan. Before the opening and during a drain, the Node looks like this."""
-    close(scene, **{LENT_SINCE: format_instant(datetime.now(UTC) - timedelta(seconds=ago))})
-
-
-def scan(scene: Scene) -> None:
-    """Do what the watcher does for a scan without a match."""
-    scene.reporter.newly_armed.clear()
-    scene.reporter.scanned(Heartbeat(digest="a"))
+    close(scene, **{LENT_SINCE: format_instant(datetime.now(UTC) - timedelta(seconds=ago))}, **annotations)
 
 
 async def until(condition: Callable[[], Any]) -> None:
@@ -59,18 +52,18 @@ async def until(condition: Callable[[], Any]) -> None:
 def test_closed_node_gets_no_request_and_no_heartbeat(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         close(scene)
-        scene.reporter.submit("before the first read")
-        await scene.look()
-        assert not scene.reporter.submit("process-match: java")
-        await scene.look()
-        scan(scene)
-        await scene.look()
-        assert (scene.patches(), scene.status.readiness()[0]) == (0, 200)
+        scene.stepped.submit("before the first read")
+        await scene.sync()
+        assert not scene.stepped.submit("process-match: java")
+        await scene.sync()
+        scene.stepped.check()
+        await scene.sync()
+        assert (scene.patches(), scene.stepped.telemetry.readiness()[0]) == (0, 200)
         lend(scene)
-        await scene.look()
+        await scene.sync()
         assert scene.patches() == 0, "the matches and the scan were before the loan"
-        scan(scene)
-        await scene.look()
+        scene.stepped.check()
+        await scene.sync()
         assert set(scene.annotations()) == {LENT_SINCE, AGENT_HEARTBEAT}
 
     run(story, tmp_path)
@@ -79,16 +72,15 @@ def test_closed_node_gets_no_request_and_no_heartbeat(tmp_path: Path) -> None:
 def test_closed_node_with_pods_gets_requests_but_no_heartbeat(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         close(scene)
-        await scene.look()
+        await scene.sync()
         for requests in (0, 1):
             close(scene, **{HAS_PODS: "true"})
-            await scene.look()
-            assert scene.reporter.newly_armed.is_set(), "a program may run already"
-            scan(scene)
-            await scene.look()
+            await scene.sync()
+            scene.stepped.check()
+            await scene.sync()
             assert scene.patches() == requests
-            assert scene.reporter.submit("process-match: java")
-            await scene.look()
+            assert scene.stepped.submit("process-match: java")
+            await scene.sync()
             assert scene.annotations()[RECLAIM_REASON] == "process-match: java"
 
     run(story, tmp_path)
@@ -98,11 +90,11 @@ def test_request_counts_in_a_drain_but_not_after_it(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         for drained in (False, True):
             lend(scene, ago=3600)
-            await scene.look()
+            await scene.sync()
             if drained:
                 close(scene)
-            scene.reporter.submit("process-match: java")
-            await scene.look()
+            scene.stepped.submit("process-match: java")
+            await scene.sync()
             assert (RECLAIM_REQUESTED in scene.annotations()) is not drained
 
     run(story, tmp_path)
@@ -111,12 +103,12 @@ def test_request_counts_in_a_drain_but_not_after_it(tmp_path: Path) -> None:
 def test_scan_of_another_loan_gives_no_heartbeat(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         lend(scene, ago=3600)
-        await scene.look()
-        scan(scene)
+        await scene.sync()
+        scene.stepped.daemon.watcher.check()
         lend(scene)
-        await scene.look()
-        scene.reporter.scanned(Heartbeat(digest="a"))  # this scan was under way at the read
-        await scene.look()
+        await scene.sync()
+        scene.stepped.daemon.watcher.finish_scan()  # this scan was under way at the read
+        await scene.sync()
         assert scene.patches() == 0
 
     run(story, tmp_path)
@@ -125,13 +117,14 @@ def test_scan_of_another_loan_gives_no_heartbeat(tmp_path: Path) -> None:
 def test_late_heartbeat_does_not_open_the_next_loan(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         lend(scene, ago=3600)
-        await scene.look()
-        scan(scene)
+        await scene.sync()
+        scene.stepped.check()
+        await asyncio.to_thread(scene.stepped.call)
         # The host sleeps between the read and the patch.
         lend(scene)
-        await asyncio.to_thread(scene.reporter._renew_heartbeat)
+        await asyncio.to_thread(scene.stepped.call)
         assert (scene.patches(), AGENT_HEARTBEAT in scene.annotations()) == (1, False)
-        assert scene.status.readiness()[0] == 200
+        assert scene.stepped.telemetry.readiness()[0] == 200
 
     run(story, tmp_path)
 
@@ -147,14 +140,14 @@ def test_match_in_an_outage_counts_if_the_loan_is_older(
         if known == "the previous loan":
             lend(scene, ago=10**5)
         if known != "nothing":
-            await scene.look()
+            await scene.sync()
         for name in ("early", "late"):
-            scene.reporter.submit(name)
+            scene.stepped.submit(name)
             scene.api.faults.add(Answer(503))
-            await scene.look()
+            await scene.sync()
             scene.clock.advance(2000)
         lend(scene, ago)
-        assert await scene.look()
+        assert await scene.sync()
         assert scene.annotations().get(RECLAIM_REASON) == reason
 
     run(story, tmp_path)
@@ -163,34 +156,20 @@ def test_match_in_an_outage_counts_if_the_loan_is_older(
 def test_match_of_the_day_does_not_wait_for_the_kubelet(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         close(scene)
-        scene.reporter.submit("process-match: java")
-        assert await scene.look()
+        scene.stepped.submit("process-match: java")
+        assert await scene.sync()
 
     run(story, tmp_path, host=HostIdentity(machine_id="m1", boot_id="b2"))
 
 
-@pytest.mark.quick(0)
 def test_build_on_a_closed_node_causes_few_reads(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
-        built = Event()
-
-        def stop_after_build() -> None:
-            if built.is_set():
-                raise InterruptedError
-
         close(scene)
-        await scene.look()
-        begun = time.monotonic()
-        reporting = asyncio.create_task(asyncio.to_thread(scene.reporter.run, stop_after_build))
-        for _ in range(200):
-            scene.reporter.submit("process-match: cc")
-            await asyncio.sleep(0.005)
-        built.set()
-        scene.reporter.submit("process-match: ld")
-        with suppress(InterruptedError):
-            await reporting
-        # A read without a match has no pause after it. On a lent Node, there would be ten a second.
-        assert len(scene.api.audit) <= 4 + 3 * (time.monotonic() - begun)
+        for _ in range(50):
+            scene.stepped.submit("process-match: cc")
+            await asyncio.to_thread(scene.stepped.settle)
+            scene.clock.advance(0.05)
+        assert len(scene.api.audit) == 3, "one in each second"
 
     run(story, tmp_path)
 
@@ -199,7 +178,6 @@ async def says(watching: RunningAgent, question: str, text: str) -> None:
     await until(lambda: (said := ask(question, watching.socket))[0] == 0 and text in said[1])
 
 
-@pytest.mark.quick(0)
 def test_day_and_evenings_of_a_whole_agent(tmp_path: Path) -> None:
     proc = tmp_path / "proc"
     for pid, name in ((1, b"init"), (7, b"kubelet"), (8, b"steam")):

@@ -23,7 +23,7 @@ NAME = "reclaim-agent-desk-7"
 def test_valid_configuration_is_used_and_others_are_reported(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         log = io.StringIO()
-        scene.status = Telemetry(as_json=False, stream=log)
+        telemetry = Telemetry(as_json=False, stream=log)
 
         def write(text: str) -> None:
             store = scene.api.world.store
@@ -37,12 +37,12 @@ def test_valid_configuration_is_used_and_others_are_reported(tmp_path: Path) -> 
 
         async def reported(text: str) -> None:
             await asyncio.to_thread(
-                wait_until, lambda: text in scene.status.readiness()[1], seconds=10, what=text
+                wait_until, lambda: text in telemetry.readiness()[1], seconds=10, what=text
             )
 
         scene.api.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
         access = functools.partial(find_access, str(scene.kubeconfig))
-        with closing(configurations(access, "desk-7", scene.status)) as changes:
+        with closing(configurations(access, "desk-7", telemetry)) as changes:
             first = asyncio.ensure_future(asyncio.to_thread(next, changes))
             await reported("has no key reclaim.toml")
             scene.api.create("v1", "configmaps", {"metadata": {"name": NAME}}, SYSTEM_NAMESPACE)
@@ -56,7 +56,7 @@ def test_valid_configuration_is_used_and_others_are_reported(tmp_path: Path) -> 
             assert await asyncio.to_thread(next, changes) == b'match_commands = ["steam"]'
             scene.api.faults.add(Answer(503))
             assert await asyncio.to_thread(next, changes) == b'match_commands = ["steam"]'
-            assert "ConfigMap failed" in scene.status.readiness()[1], (
+            assert "ConfigMap failed" in telemetry.readiness()[1], (
                 "the installer also repairs in an outage"
             )
         assert log.getvalue().count("warning spec.reclaim.ownerFirst has no effect") == 1

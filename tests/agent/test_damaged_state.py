@@ -16,9 +16,8 @@ from fivespot.adapters.node.state_files import DAMAGE
 from fivespot.adapters.node.sysctls import Sysctls
 from fivespot.adapters.node.waiting import WaitingFile, read_keep, write_keep
 from fivespot.adapters.node.weights import Weights, in_force
-from fivespot.agent.config.lists import read_copy
-from fivespot.agent.daemon.keeping import Keeper
-from fivespot.agent.telemetry import Telemetry
+from fivespot.agent.config.node_list import read_copy
+from fivespot.core.agent.owner.keeping import Keep
 from fivespot.core.agent.resources.own_pods import OwnPods
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import AGENT_CONFIG
@@ -129,7 +128,7 @@ def test_intact_and_missing_files_are_not_logged(tmp_path: Path, log: list[str])
 @pytest.mark.usefixtures("log")
 def test_one_intact_file_of_a_keep_is_enough(tmp_path: Path) -> None:
     for name in ("kept-until", "kept-until.json"):
-        Keeper(tmp_path, Telemetry(as_json=False)).ask(MORNING)
+        write_keep(tmp_path, Keep(MORNING))
         (tmp_path / name).write_text("\0")
         assert read_keep(tmp_path).until == MORNING
 
@@ -138,7 +137,7 @@ def test_one_intact_file_of_a_keep_is_enough(tmp_path: Path) -> None:
 @pytest.mark.parametrize("damage", DAMAGES)
 def test_damaged_files_are_replaced_and_removed(tmp_path: Path, damage: str) -> None:
     folder = damaged(tmp_path, damage, "kept-until", "kept-until.json")
-    Keeper(folder, Telemetry(as_json=False)).ask(MORNING)
+    write_keep(folder, Keep(MORNING))
     assert bool(read_keep(folder)) is (damage != "full folder")
     write_keep(folder, None)
     assert len(list(folder.rglob("notes"))) == len(list(folder.iterdir())) == 2 * (damage == "full folder")

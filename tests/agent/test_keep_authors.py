@@ -1,7 +1,6 @@
 """The authors of a `request --until` outlast restarts, and the agent knows who asks."""
 
 import asyncio
-import io
 import json
 import os
 import subprocess
@@ -11,8 +10,6 @@ from pathlib import Path
 
 import pytest
 
-from fivespot.agent.daemon.keeping import Keeper
-from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.owner.authors import Asker
 from fivespot.core.agent.owner.keeping import CANCELLED
 from fivespot.core.instant import format_instant, parse_instant
@@ -20,7 +17,8 @@ from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL, AWAKE_UNTIL, KEPT_
 from tests.adapters.node.started import program, running, unique
 from tests.adapters.node.test_local_socket import CLIENT, as_root
 from tests.agent.nodes import Scene, run
-from tests.agent.test_away import MORNING, started
+from tests.agent.stepped import SteppedAgent
+from tests.agent.test_away import MORNING
 from tests.agent.test_closed_node import close
 from tests.agent.test_owner_commands import ask
 from tests.support.controlplane.waiting import wait_until
@@ -32,10 +30,10 @@ NOON = MORNING + timedelta(hours=4)
 
 async def after_restart(scene: Scene, asker: Asker, until: object) -> tuple[int | None, str | None]:
     """Return the author who overrules a request to a new agent, and the end on the Node."""
-    with started(scene):
-        await scene.look()
-        author = scene.reporter.keeper.ask(until, asker)
-        await scene.look()
+    scene.restart()
+    await scene.sync()
+    author = scene.stepped.keep(until, asker)
+    await scene.sync()
     return author, scene.annotations().get(KEPT_UNTIL)
 
 
@@ -68,8 +66,8 @@ def test_keep_without_an_author_is_anybodys(tmp_path: Path, stored: str) -> None
         else:
             await after_restart(scene, OWNER, MORNING if stored == "changed on the Node" else CANCELLED)
             close(scene, **{KEPT_UNTIL: end})
-        with started(scene):
-            await scene.look()
+        scene.restart()
+        await scene.sync()
         assert abs(parse_instant(scene.annotations()[KEPT_UNTIL]) - NOON) <= timedelta(seconds=1)
         assert await after_restart(scene, NEXT, CANCELLED) == (None, None)
 
@@ -77,22 +75,23 @@ def test_keep_without_an_author_is_anybodys(tmp_path: Path, stored: str) -> None
 
 
 def test_waiting_keep_has_its_author_after_a_reboot(tmp_path: Path) -> None:
-    status = Telemetry(as_json=False, stream=(log := io.StringIO()))
-    Keeper(tmp_path, status).ask(MORNING, OWNER)
-    record = tmp_path / "kept-until.json"
+    first = SteppedAgent(tmp_path)
+    first.keep(MORNING, OWNER)
+    record = tmp_path / "state/kept-until.json"
     record.write_text(json.dumps(json.loads(record.read_text()) | {"boot_id": "earlier"}))
-    assert Keeper(tmp_path, status).ask(CANCELLED, NEXT) == OWNER.uid
-    accepted, refused = log.getvalue().splitlines()
+    second = SteppedAgent(tmp_path)
+    assert second.keep(CANCELLED, NEXT) == OWNER.uid
+    accepted, refused = (it.log.getvalue().splitlines()[-1] for it in (first, second))
     assert ("accepted" in accepted, accepted.endswith("uid=54321")) == (True, True)
     assert ("refused `request --cancel`" in refused, refused.endswith("uid=54322")) == (True, True)
 
 
 @pytest.mark.quick(0)
 def test_released_agent_reads_a_keep_with_authors(tmp_path: Path) -> None:
-    Keeper(tmp_path, Telemetry(as_json=False)).ask(MORNING, OWNER)
+    SteppedAgent(tmp_path).keep(MORNING, OWNER)
     code = (
         "import pathlib; from fivespot.agent.keeping import Keeper; "
-        "print(Keeper(pathlib.Path('kept-until'), None).waiting)"
+        "print(Keeper(pathlib.Path('state/kept-until'), None).waiting)"
     )
     release = {"PYTHONPATH": str(Path(__file__).parents[1] / "releases/agents/02f304d.zip")}
     read = subprocess.check_output([sys.executable, "-c", code], cwd=tmp_path, env=release, text=True)

@@ -1,50 +1,31 @@
 """An agent without a list of its own follows the annotation of its Node."""
 
 import asyncio
-import functools
-import io
-from contextlib import closing
 from pathlib import Path
 
+import attrs
 import pytest
 from click.testing import CliRunner
 
-from fivespot.agent.config.file import NothingToMatch, UnusableConfig
-from fivespot.agent.config.lists import NodeList
-from fivespot.agent.daemon.effects.node import Reporter
-from fivespot.agent.kube.access import find_access
-from fivespot.agent.kube.client import NodeClient
 from fivespot.agent.main import cli
-from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.node_list import listed_in
 from fivespot.core.agent.install.units import agent_unit, follows_node
-from fivespot.core.agent.node import HostIdentity
 from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, LENT_SINCE, RECLAIM_REASON
 from fivespot.core.protocol.duties import UNLOCK
 from tests.adapters.node.started import fake_process
-from tests.agent.nodes import HOST, NO_UNIT, Scene, run
-from tests.agent.test_closed_node import close, lend, says, scan, until
+from tests.agent.nodes import HOST, Scene, run
+from tests.agent.stepped import SteppedAgent
+from tests.agent.test_closed_node import close, lend, says, until
+from tests.core.agent.owner.test_presence import CLOSED
 from tests.support.faultyapi.faults import Answer
 
 JAVA, STEAM = 'match_commands = ["java"]\n', 'match_commands = ["steam"]\n'
 
 
 def put(scene: Scene, text: str) -> None:
-    scene.change(annotations={**scene.annotations(), AGENT_CONFIG: text})
-
-
-def node_list(copy: Path, log: io.StringIO | None = None) -> NodeList:
-    return NodeList(copy, Telemetry(as_json=False, stream=log or io.StringIO()))
-
-
-def follow(scene: Scene, host: HostIdentity) -> tuple[NodeList, NodeClient]:
-    """Give the scene a reporter that feeds a list."""
-    listed = node_list(scene.list_copy)
-    client = NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))
-    scene.reporter = Reporter(client, host, scene.status, scene.clock.monotonic, listed.take, unit=NO_UNIT)
-    return listed, client
+    scene.change(annotations={**scene.stored()["metadata"]["annotations"], AGENT_CONFIG: text})
 
 
 def test_node_decides_only_what_a_spec_can_say() -> None:
@@ -61,53 +42,51 @@ def test_only_the_flag_of_the_command_means_following() -> None:
 
 
 def test_copy_has_the_last_usable_list(tmp_path: Path) -> None:
-    copy = tmp_path / "state/reclaim.toml"
-    listed = node_list(copy)
-    assert [listed.take(text) for text in ("", JAVA, JAVA, "programs = [")] == [False, True, False, True]
-    with pytest.raises(UnusableConfig, match=f"{AGENT_CONFIG} of the Node is refused .line 1"):
-        listed.load()
-    assert node_list(copy).load().looks_for == ("java",)
-    listed.take("")
-    with pytest.raises(NothingToMatch, match="no list yet"):
-        node_list(copy).load()
+    agent = SteppedAgent(tmp_path, listed=None)
+    for text, problem, programs in (
+        (JAVA, "configuration ok", ("java",)),
+        ("programs = [", f"{AGENT_CONFIG} of the Node is refused (line 1", ("java",)),
+        ("", "no list yet", ()),
+    ):
+        agent.reads(attrs.evolve(CLOSED, config=text))
+        restarted = SteppedAgent(tmp_path, listed=None)
+        assert problem in agent.telemetry.readiness()[1]
+        assert agent.state.scans.config.looks_for == restarted.state.scans.config.looks_for == programs
 
 
 def test_list_works_without_a_copy(tmp_path: Path) -> None:
-    (tmp_path / "file").touch()
-    listed = node_list(tmp_path / "file/reclaim.toml", log := io.StringIO())
-    listed.take(JAVA)
-    assert listed.load().looks_for == ("java",)
-    assert f"warning {tmp_path}/file/reclaim.toml: " in log.getvalue()
+    (tmp_path / "state").touch()
+    agent = SteppedAgent(tmp_path, listed=None)
+    agent.reads(attrs.evolve(CLOSED, config=JAVA))
+    assert agent.state.scans.config.looks_for == ("java",)
+    assert f"warning {tmp_path}/state/reclaim.toml: " in agent.log.getvalue()
 
 
 def test_list_of_another_host_is_not_taken(tmp_path: Path) -> None:
-    async def story(scene: Scene) -> None:
-        listed, client = follow(scene, HostIdentity(machine_id="m2", boot_id="b2"))
-        put(scene, JAVA)
-        with closing(client):
-            await scene.look()
-        assert listed.stamp() == ""
+    agent = SteppedAgent(tmp_path, listed=None, host=HOST)
+    agent.reads(attrs.evolve(CLOSED, config=JAVA))
+    assert not agent.state.scans.config.armed
 
-    run(story, tmp_path)
+
+def test_own_list_is_not_replaced(tmp_path: Path) -> None:
+    agent = SteppedAgent(tmp_path, listed=STEAM)
+    agent.reads(attrs.evolve(CLOSED, config=JAVA))
+    assert agent.state.scans.config.looks_for == ("steam",)
 
 
 def test_scan_before_a_new_list_opens_no_node(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         lend(scene)
-        labels = scene.stored()["metadata"]["labels"]
-        scene.change(labels={})
-        with closing(follow(scene, HOST)[1]):
-            await scene.look()
-            scan(scene)
-            scene.change(labels=labels)
-            put(scene, JAVA)
-            await scene.look()
-            assert AGENT_HEARTBEAT not in scene.annotations()
-            scan(scene)
-            await scene.look()
-        assert AGENT_HEARTBEAT in scene.annotations()
+        await scene.sync()
+        scene.stepped.check()
+        put(scene, JAVA)
+        await scene.sync()
+        assert AGENT_HEARTBEAT not in scene.annotations()
+        scene.stepped.check()
+        await scene.sync()
+        assert scene.annotations()[AGENT_HEARTBEAT].startswith(confirmation(JAVA).digest)
 
-    run(story, tmp_path)
+    run(story, tmp_path, listed=None)
 
 
 def test_check_says_where_the_list_is_from(tmp_path: Path) -> None:

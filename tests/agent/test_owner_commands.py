@@ -16,7 +16,7 @@ from fivespot.agent.main import cli
 from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.agent.owner.by_hand import refusal
 from fivespot.core.agent.owner.status import LAST_RESORT
-from fivespot.core.names import RECLAIM_REASON
+from fivespot.core.names import AGENT_LABEL, RECLAIM_REASON
 from tests.adapters.node.started import fake_process, program, running, unique
 from tests.agent.nodes import NO_NODE, Scene, run
 from tests.core.agent.corpus import SYSTEMD_POD
@@ -32,6 +32,7 @@ def ask(command: str, socket: Path, *options: str) -> tuple[int, str]:
 def test_status_follows_the_loan_and_its_request(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         name = unique()
+        scene.change(labels={AGENT_LABEL: "enabled"})
         with scene.agent(f'match_commands = ["{name}"]', "--poll") as watching:
 
             async def says(text: str) -> None:

@@ -1,57 +1,207 @@
-"""What the watcher concludes from the processes of its host."""
+"""What the agent concludes from the processes, the sessions and the load of its host."""
 
-import io
-import itertools
-import shutil
+import tempfile
+import time
 from pathlib import Path
-from threading import Event
 
-from fivespot.adapters.node.detector import Choice
-from fivespot.adapters.node.procfs import Procfs
-from fivespot.agent.config.lists import FileList
-from fivespot.agent.daemon.monitors.processes import Watcher
-from fivespot.agent.daemon.presence import OwnerPresence
-from fivespot.agent.telemetry import Telemetry
-from tests.adapters.node.started import fake_process
-from tests.agent.test_run_command import write
+import attrs
+import pytest
 
+from fivespot.adapters.node.proc_files import LIMIT_OLD
+from fivespot.adapters.node.workers import waiting
+from fivespot.core.agent.events import ExecsLost, Unlocked
+from fivespot.core.agent.owner.load import BUSY
+from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.sessions import UNLOCK, UNLOCKED
+from fivespot.core.agent.rules.scans import scan_result
+from fivespot.core.agent.view import status_of
+from fivespot.core.protocol.pods import ClosedPods
+from fivespot.core.protocol.request import Cause, cause_in
+from tests.adapters.node.hanging import hang, release
+from tests.adapters.node.test_processor_time import V2, groups
+from tests.agent.stepped import SteppedAgent
+from tests.core.agent.owner.test_presence import ASKED, CLOSED
+from tests.support.controlplane.waiting import wait_until
+from tests.support.logind_replay import Logind, replayed_logind
 
-def watching(folder: Path, scans: list, first_pid: int = 1) -> Watcher:
-    fake_process(folder / "proc", first_pid, comm=b"init")
-    write(folder / "list", "steam")
-    watcher = Watcher(
-        FileList(str(folder / "list")),
-        Procfs(str(folder / "proc")),
-        Choice.POLL,
-        status=Telemetry(as_json=False, stream=io.StringIO()),
-        submit=lambda *_: True,
-        scanned=scans.append,
-        newly_armed=Event(),
-        presence=OwnerPresence(itertools.count().__next__),
-        ticked=lambda: None,
-    )
-    watcher._tick()
-    watcher._tick()
-    return watcher
+LENT = attrs.evolve(CLOSED, closed=False, labelled=False, lent_since="x")
+ON_UNLOCK = "on_unlock = true"
 
 
-def test_short_program_restarts_the_absence(tmp_path: Path) -> None:
-    watcher = watching(tmp_path, [])
-    assert watcher.presence.now()[1] > 0
-    fake_process(tmp_path / "proc", 8, comm=b"steam")
-    watcher.scan()
-    shutil.rmtree(tmp_path / "proc/8")
-    watcher._tick()
-    assert watcher.presence.now()[1] == 0
+@pytest.fixture
+def agent(tmp_path: Path) -> SteppedAgent:
+    """An agent on a closed Node whose owner is away."""
+    agent = SteppedAgent(tmp_path)
+    agent.reads(CLOSED)
+    agent.watch(3)
+    assert agent.loan.away > 0
+    return agent
 
 
-def test_hidden_processes_are_no_absence(tmp_path: Path) -> None:
-    assert watching(tmp_path, [], first_pid=2).presence.now()[1] == 0
+def status(agent: SteppedAgent) -> str:
+    return "\n".join(status_of(agent.state, agent.clock(), agent.loan))
+
+
+def reasons(agent: SteppedAgent) -> list[str]:
+    return [it.reason for it in agent.state.requests.waiting]
+
+
+def checks_until(agent: SteppedAgent, condition) -> None:
+    wait_until(lambda: agent.check() or condition(), seconds=20, what="the agent's reading", every=0.005)
+
+
+def test_short_program_restarts_the_absence(agent: SteppedAgent) -> None:
+    agent.start_program(8)
+    wait_until(lambda: agent.daemon.watcher.poll() or reasons(agent), seconds=20, what="the match", every=0)
+    agent.end_program(8)
+    agent.watch(1)
+    assert (agent.loan.away, agent.loan.signs) == (0, set())
+
+
+def test_owner_is_there_while_a_program_runs(agent: SteppedAgent) -> None:
+    agent.start_program(8)
+    agent.watch(20)
+    assert agent.loan.signs == {Sign.PROGRAM}
+
+
+def test_gap_in_the_watch_restarts_the_absence(agent: SteppedAgent, subtests: pytest.Subtests) -> None:
+    for name, gap in (
+        ("lost events", lambda: agent.send(ExecsLost())),
+        ("a new list", lambda: agent.edit_list('match_commands = ["java"]')),
+        ("a hang", lambda: agent.clock.advance(11)),
+        ("a suspend", lambda: agent.clock.advance(31, asleep=True)),
+    ):
+        with subtests.test(name):
+            agent.watch(2)
+            gap()
+            agent.check()
+            assert agent.loan.away == 0
+
+
+def test_hidden_processes_are_no_absence(agent: SteppedAgent) -> None:
+    agent.end_program(1)
+    agent.watch(35, every=5)
+    assert (agent.loan.signs, scan_result(agent.state, agent.clock())) == ({Sign.UNKNOWN}, None)
+    assert "may miss your programs" in status(agent)
+    assert "processes failed" in agent.telemetry.readiness()[1]
+
+
+def test_missing_list_is_no_absence(agent: SteppedAgent) -> None:
+    agent.edit_list("")
+    agent.watch(3)
+    assert agent.loan.signs == {Sign.UNKNOWN}
+
+
+def test_unread_arguments_are_no_absence(agent: SteppedAgent) -> None:
+    pipes = [agent.folder / f"processes/{pid}/cmdline" for pid in range(10, 10 + LIMIT_OLD)]
+    for pipe in pipes:
+        agent.start_program(int(pipe.parent.name), b"nfs")
+        hang(pipe)
+    try:
+        agent.watch(20, every=5)
+        assert (agent.loan.signs, "many reads hang" in status(agent)) == ({Sign.UNKNOWN}, True)
+    finally:
+        wait_until(lambda: [*map(release, pipes)] and not waiting(), seconds=60, what="the end of all reads")
+
+
+def test_read_that_never_ends_is_a_hang(agent: SteppedAgent) -> None:
+    agent.start_program(8, b"nfs")
+    hang(pipe := agent.folder / "processes/8/cgroup")
+    agent.edit_list('match_commands = ["nfs"]')
+    watcher = agent.daemon.watcher
+    watcher.check()
+    watcher.poll()
+    agent.clock.awake = time.monotonic()
+    try:
+        for _ in range(3):
+            agent.clock.advance(5)
+            watcher.check()
+        assert (agent.loan.away, "The agent hangs" in status(agent)) == (0, True)
+    finally:
+        wait_until(
+            lambda: release(pipe) or watcher.poll() or reasons(agent), seconds=60, what="the read", every=0
+        )
 
 
 def test_scan_with_the_old_list_does_not_count(tmp_path: Path) -> None:
-    watcher = watching(tmp_path, scans := [])
-    write(tmp_path / "list", "java")
-    while watcher._scanning:
-        watcher._scan_next()
-    assert scans == []
+    agent = SteppedAgent(tmp_path)
+    agent.daemon.watcher.check()
+    agent.edit_list('match_commands = ["java"]')
+    agent.daemon.watcher.finish_scan()
+    assert scan_result(agent.state, agent.clock()) is None
+
+
+def test_new_list_is_compared_with_every_old_process(agent: SteppedAgent) -> None:
+    for pid in range(10, 70):
+        agent.start_program(pid, b"java")
+    agent.reads(LENT)
+    agent.watch(35, every=5)
+    agent.edit_list('match_commands = ["java"]')
+    agent.check()
+    assert agent.telemetry.matches == 60
+
+
+def test_refused_list_leaves_the_last_one_in_force(agent: SteppedAgent) -> None:
+    agent.edit_list("match_commands = [")
+    agent.check()
+    assert agent.state.scans.config.looks_for == ("steam",)
+    assert "previous configuration stays" in agent.telemetry.readiness()[1]
+
+
+def test_unlock_counts_only_if_the_list_has_it(agent: SteppedAgent) -> None:
+    agent.send(Unlocked(UNLOCK))
+    assert reasons(agent) == []
+
+
+def test_unlocked_desktop_is_heard_beside_pods(tmp_path: Path, logind: Logind, subtests, request) -> None:
+    logind.log_in("desk", LockedHint=True)
+    agent = SteppedAgent(tmp_path, listed=ON_UNLOCK)
+    checks_until(agent, lambda: not agent.loan.signs)
+    request.addfinalizer(agent.close)
+    logind.plasma_unlocks("desk")
+    checks_until(agent, lambda: agent.loan.signs == {Sign.UNLOCKED})
+    assert (reasons(agent), agent.telemetry.matches) == ([UNLOCK], 1)
+    for name, node, is_heard in (
+        ("closed", CLOSED, False),
+        ("closed, with a pod", attrs.evolve(CLOSED, pods=ClosedPods.STOPPABLE), True),
+        ("closed, with an ending pod", attrs.evolve(CLOSED, pods=ClosedPods.ENDING), False),
+        ("lent with awayFor, but no longer asked", attrs.evolve(LENT, away_for=ASKED.away_for), True),
+        ("lent without awayFor", LENT, False),
+    ):
+        with subtests.test(name):
+            for each in (CLOSED, CLOSED, node):
+                agent.reads(each)
+            agent.check()
+            assert reasons(agent) == ([UNLOCKED] if is_heard else [])
+
+
+def test_lost_bus_is_no_absence(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    with tempfile.TemporaryDirectory() as folder, replayed_logind(Path(folder)) as logind:
+        monkeypatch.setenv("DBUS_SYSTEM_BUS_ADDRESS", logind.address)
+        agent = SteppedAgent(tmp_path, listed=ON_UNLOCK)
+        checks_until(agent, lambda: not agent.loan.signs)
+    checks_until(agent, lambda: "logind cannot be reached" in status(agent))
+    agent.close()
+    assert (agent.loan.signs, "logind failed" in agent.telemetry.readiness()[1]) == ({Sign.UNKNOWN}, True)
+
+
+def test_limit_on_the_node_turns_the_load_on_for_any_list(agent: SteppedAgent) -> None:
+    agent.reads(attrs.evolve(LENT, load_limit=0.5))
+    for used, signs in ((100, {Sign.UNKNOWN}), (103, set()), (133, {Sign.LOAD})):
+        assert reasons(agent) == []
+        groups(agent.folder / "cgroups", V2, {"user.slice": used})
+        agent.watch(30, every=5)
+        assert agent.loan.signs == signs
+    assert "1.00 cores over the last 30 s; the limit is 0.5" in status(agent)
+    assert (reasons(agent), cause_in(BUSY)) == ([BUSY], Cause.PRESENCE)
+
+
+def test_load_that_is_not_measured_is_not_away(tmp_path: Path) -> None:
+    agent = SteppedAgent(tmp_path, listed="on_load = true")
+    limited = attrs.evolve(CLOSED, load_limit=0.5)
+    for node, problem in ((None, "not answered yet"), (CLOSED, "no limit"), (limited, "no control group")):
+        agent.reads(node)
+        agent.check()
+        # Without a limit, the problem keeps only a Node with `onLoad` closed.
+        assert agent.loan.signs == (set() if node is CLOSED else {Sign.UNKNOWN})
+        assert problem in status(agent)

@@ -41,8 +41,9 @@ ROUNDS = 200
 REFRESH = 0.02
 """Seconds between two reads of the Node, instead of ten, so that each round can begin soon."""
 AGENT = f"""
-from fivespot.agent import main, reporter
-reporter._REFRESH = {REFRESH}
+from fivespot.agent import main
+from fivespot.core.agent.rules import node_sync
+node_sync._SYNC_INTERVAL = {REFRESH}
 main.main()
 """
 CGROUPS = Path("/sys/fs/cgroup")

@@ -125,7 +125,10 @@ def test_new_agent_reports_a_program_that_runs_already(tmp_path: Path) -> None:
 def test_lost_events_lead_to_a_scan(tmp_path: Path) -> None:
     """The agent has no regular scans, which would find the program, too."""
     first, name = unique(), unique()
-    unscanned = "from fivespot.agent import main, watcher; watcher._SCAN = 1e9; main.main()"
+    unscanned = (
+        "from fivespot.core.agent.rules import scans; scans._SCAN_INTERVAL = 1e9; "
+        "from fivespot.agent.main import main; main()"
+    )
     with (
         running([program(tmp_path, first), "600"]),
         agent(config(tmp_path, first, name), program=(sys.executable, "-c", unscanned)) as watching,

@@ -9,6 +9,7 @@ from random import Random
 import attrs
 
 from fivespot.adapters.kube.client.errors import ApiError, Throttled, Unavailable
+from fivespot.core.retry import doubling_delay
 
 
 @attrs.frozen
@@ -20,9 +21,7 @@ class Backoff:
 
     def delay(self, failures: int, random: Random) -> float:
         """Return the seconds to wait after `failures` (1 or more) in a row: half to all of the step."""
-        # 2 ** 64 times any first step is beyond every bound; larger powers overflow a float.
-        step = min(self.most, self.first * 2.0 ** min(max(failures - 1, 0), 64))
-        return step * random.uniform(0.5, 1.0)
+        return doubling_delay(failures, self.first, self.most) * random.uniform(0.5, 1.0)
 
 
 JITTER = Random()  # noqa: S311 - not a secret

@@ -18,10 +18,9 @@ from fivespot.adapters.options import is_given
 from fivespot.agent.commands.match import survey
 from fivespot.agent.commands.options import Options, shared_options
 from fivespot.agent.config.file import load_armed
-from fivespot.agent.config.lists import parse_listed
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.mistakes import config_mistakes
-from fivespot.core.agent.config.node_list import SOURCE
+from fivespot.core.agent.config.node_list import SOURCE, parse_listed
 from fivespot.core.agent.install.installation import kept_options
 from fivespot.core.agent.install.units import follows_node, options_in
 from fivespot.core.agent.matching.match import Hit

@@ -17,9 +17,10 @@ from fivespot.agent.commands.install.hidden_files import hidden_file_problem
 from fivespot.agent.commands.install.host_upkeep import manage
 from fivespot.agent.commands.options import config_option, while_labelled
 from fivespot.agent.commands.pack import IS_STATIC, own_file
-from fivespot.agent.config.file import UnusableConfig, parse_armed, read
-from fivespot.agent.config.lists import read_copy
+from fivespot.agent.config.file import parse_armed, read
+from fivespot.agent.config.node_list import read_copy
 from fivespot.core.agent.config.commands import Destination, config_from, installed_file, origins
+from fivespot.core.agent.config.errors import UnusableConfig
 from fivespot.core.agent.config.file import AgentConfig, parse
 from fivespot.core.agent.config.mistakes import config_mistakes
 from fivespot.core.agent.config.node_list import COPY_PATH

@@ -3,8 +3,11 @@
 from typing import Final
 
 from fivespot.core.agent.config.config_map import with_known_keys
-from fivespot.core.agent.config.file import AgentConfig, parse
+from fivespot.core.agent.config.errors import NothingToMatch, UnusableConfig
+from fivespot.core.agent.config.file import AgentConfig, InvalidConfig, parse
+from fivespot.core.names import AGENT_CONFIG
 from fivespot.core.protocol.duties import AGENT_FIELDS
+from fivespot.core.text import one_line
 
 COPY_PATH: Final = "/var/lib/5spot/reclaim.toml"
 """The last list. After a boot, the owner may log in before the network is up."""
@@ -29,3 +32,19 @@ def listed_in(text: str) -> AgentConfig:
         programs=found.programs,
         triggers=found.triggers,
     )
+
+
+def parse_listed(text: str) -> AgentConfig:
+    """Return the list in a Node's annotation. Raise NothingToMatch without one, or UnusableConfig."""
+    if not text:
+        raise NothingToMatch(NO_LIST)
+    try:
+        config = listed_in(text)
+    except InvalidConfig as error:
+        raise UnusableConfig(
+            f"the annotation {AGENT_CONFIG} of the Node is refused ({one_line(str(error), 300)}); "
+            "if the controller is newer than this agent, upgrade the agent"
+        ) from None
+    if not config.armed:
+        raise NothingToMatch(f"{SOURCE} names no program that the agent can look for; run `5spot lint` on it")
+    return config

@@ -10,6 +10,7 @@ from fivespot.core.agent.owner.status import (
     Loan,
     keep_lines,
     lent_line,
+    limits_of_request,
     other_causes,
     request_state,
 )
@@ -67,7 +68,8 @@ def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> Answer:
             else "So this request has no effect."
         ]
         lines += [] if kept or loan.hold else ["It may be lent later." + f" {HOW_TO_KEEP}" * loan.is_closed]
-    return Answer(loan.is_settled, [*lines, *kept, *(other_causes(loan) if loan.is_closed else ())])
+    causes = other_causes(loan) if loan.is_closed else []
+    return Answer(loan.is_settled, [*lines, *kept, *causes, *limits_of_request(loan)])
 
 
 def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> Answer:
@@ -75,7 +77,12 @@ def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> Answer:
     plain = loan.node is not None and loan.node.is_plain
     kept = list(keep_lines(loan, zone)) or [_NOT_KEPT if plain else _CANNOT_KEEP]
     ok = loan.is_settled and loan.is_kept and loan.waiting_until is None
-    return Answer(ok, [*_about_the_loan(loan, zone), *kept, *other_causes(loan)])
+    return Answer(ok, [*_about_the_loan(loan, zone), *kept, *other_causes(loan), *limits_of_request(loan)])
+
+
+def has_nothing_to_keep(loan: Loan, *, was_kept: bool) -> bool:
+    """Whether `--until` is void, because the host is in no cluster. The Node of a kept host will return."""
+    return loan.node is None and loan.is_settled and not was_kept
 
 
 def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> Answer:
@@ -94,7 +101,7 @@ def _about_the_loan(loan: Loan, zone: tzinfo | None) -> list[str]:
         return [lent_line(loan), *request_state(loan, zone)]
     if loan.node is None or loan.is_idle:
         return [lent_line(loan)]
-    if not loan.node.requested or loan.overdue_since is not None:
+    if not loan.node.requested or loan.overdue_since is not None or loan.is_unmanaged:
         return list(request_state(loan, zone))
     return [
         "The cluster has your request. Its work should stop within seconds; check with `5spot-agent status`."

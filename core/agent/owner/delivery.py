@@ -46,7 +46,7 @@ def was_lent(match: Match, node: NodeState, uptime: float) -> bool:
     """
     waited = uptime - match.uptime
     if node.closed:
-        return node.has_pods
+        return not node.is_idle
     if node.lent_since:
         # Without a usable time, the owner gets the machine. A bare uid: the Node was open before its claim.
         if node.lent_for is None or node.lent_for < 0 or match.uid in {node.loan_id, node.uid}:

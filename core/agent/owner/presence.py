@@ -50,6 +50,10 @@ class Presence:
         begins = self.signs or signs or now - self.checked > _GAP
         return Presence(frozenset(signs), now if begins else self.since, now)
 
+    def interrupted(self) -> "Presence":
+        """Return the state in which the count begins again at the next check."""
+        return Presence(self.signs | {Sign.UNKNOWN}, self.since, self.checked)
+
     def absence(self, now: float) -> float:
         """Return the seconds for which the owner is known to be away."""
         return 0.0 if self.signs or now - self.checked > _GAP else self.checked - self.since

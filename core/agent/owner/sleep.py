@@ -42,7 +42,9 @@ def lock_end(node: NodeState | None) -> datetime | None:
 
 
 def wanted_sleep(node: NodeState | None, now: datetime, *, owner_there: bool) -> Sleep:
-    """Return what the cluster asks for. Before a loan, the lock is only for a host without its owner."""
+    """Return what the Node asks for. Before a loan, the lock is only for a host without its owner."""
+    if node is None or node.is_kept(now) or (node.requested and not node.is_idle):
+        return Sleep.ALLOWED
     if (until := lock_end(node)) is not None:
         return Sleep.BLOCKED if now < until else Sleep.EXPIRED
     return Sleep.AWAITS_LOAN if awaits_loan(node, now) and not owner_there else Sleep.ALLOWED

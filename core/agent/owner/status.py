@@ -1,6 +1,6 @@
 """What `5spot-agent status` tells the owner of a host."""
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from datetime import datetime, timedelta, tzinfo
 from typing import Final
 
@@ -14,6 +14,7 @@ from fivespot.core.agent.owner.presence import Sign, needed_absence
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.names import AGENT_PROGRAM
 from fivespot.core.protocol.duties import Trigger
+from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import Cause, cause_in
 from fivespot.core.text import counted, one_line
 
@@ -26,7 +27,18 @@ _REFUSED: Final = (
     "The cluster refuses it; tell your IT department. If the machine is lent during a keep, "
     "the agent takes it back as with a plain `request`, which does not end at that time."
 )
-_HELD: Final = "It was taken back. It stays yours until that ends by itself, or your IT department ends it."
+_HOLD_ENDS: Final = "until that ends by itself, or your IT department ends it."
+_HELD: Final = f"It was taken back. It stays yours {_HOLD_ENDS}"
+_HELD_WITH_PODS: Final = f"It is held for you, so it gets no new loan {_HOLD_ENDS}"
+_HOLD_TO_COME: Final = f"When the cluster has answered, the machine will stay yours {_HOLD_ENDS}"
+_UNMANAGED: Final = (
+    "5-Spot does not manage this machine now, so no request stops other people's work on it. "
+    "Tell your IT department that its Node lacks the consent, or a ScheduledMachine."
+)
+_UNSTOPPABLE: Final = {
+    ClosedPods.ENDING: "Other people's work is ending. That can take minutes, and no request shortens it.",
+    ClosedPods.STAYING: "Other people's work stays, and no request stops it. Ask your IT department.",
+}
 _ANSWER: Final = timedelta(seconds=15)
 """A request that is older should have had an answer."""
 
@@ -82,13 +94,23 @@ class Loan:
         return self.node is None or self.node.is_idle
 
     @property
+    def has_pods(self) -> bool:
+        """Whether the Node is closed, but still has pods of borrowers."""
+        return self.node is not None and self.node.pods is not None
+
+    @property
+    def is_unmanaged(self) -> bool:
+        """Whether pods may run, and no controller would end them."""
+        return self.node is not None and not self.node.managed and not self.node.is_idle
+
+    @property
     def is_kept(self) -> bool:
         """Whether the Node had a `request --until` at the last read that still applies."""
         return self.node is not None and self.node.is_kept(self.at)
 
     @property
     def hold(self) -> Cause | None:
-        """The cause of the hold, also of one that a request begins. That of a keep is no cause of its own."""
+        """The cause of the hold, also of one that is yet to begin. That of a keep is no cause of its own."""
         if (node := self.node) is None:
             return None
         cause = cause_in(node.reason) if node.requested and node.lent_since else node.hold
@@ -113,12 +135,15 @@ def status_lines(
     zone: tzinfo | None = None,
     *,
     hangs: bool = False,
+    why_blind: str = "",
     failures: Mapping[Trigger, str] = {},
     source: str = "",
+    details: Iterable[str] = (),
 ) -> Iterator[str]:
     """Yield the lines of `5spot-agent status`. Times are in `zone`, by default that of the host.
 
-    `failures` says why the agent would not notice a trigger. `source` has given the list.
+    `why_blind` says why the agent may miss a program, and `failures` why it would not notice a trigger.
+    `source` has given the list. `details` has the present values of the triggers.
     """
     yield lent_line(loan)
     yield from _causes(loan, config, hangs=hangs, failures=failures, source=source)
@@ -143,6 +168,23 @@ def status_lines(
     if source and config.armed:
         yield f"The agent has its list from {source}."
     yield from causes
+    yield from _sleep_lines(loan, zone)
+    yield from details
+    if why_blind:
+        yield f"The agent may miss your programs now: {one_line(why_blind)}."
+    yield from limits_of_request(loan)
+
+
+def limits_of_request(loan: Loan) -> list[str]:
+    """Return a line about the work that no request stops; none if the agent knows of no such work."""
+    if loan.node is None or loan.problem:
+        return []
+    if loan.is_unmanaged:
+        return [_UNMANAGED]
+    return [_UNSTOPPABLE[loan.node.pods]] if loan.node.pods in _UNSTOPPABLE else []
+
+
+def _sleep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     if loan.is_closed and loan.sleep.value:
         yield loan.sleep.value
     if loan.alarm is not None:
@@ -166,11 +208,10 @@ def lent_line(loan: Loan) -> str:
     if loan.node is None:
         return "This machine is not lent. It is yours alone."
     if loan.is_closed:
+        pods = " Other people's work still runs on it, too." if loan.has_pods else ""
         return (
             f"This machine is not lent. It stays in its cluster as {loan.name}, "
-            "so the kubelet and the cluster's DaemonSets keep running."
-            + " Other people's work still runs on it, too."
-            * (not loan.is_idle)
+            f"so the kubelet and the cluster's DaemonSets keep running.{pods}"
         )
     return f"This machine is lent to a cluster, as {loan.name}."
 
@@ -190,7 +231,11 @@ def request_state(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     if loan.node is not None and loan.node.requested and not loan.is_idle:
         asked = f"The request to give it back ({one_line(loan.node.reason, 100) or 'no reason'})"
         since = f" It was made on {_shown(at, zone)}." if (at := loan.overdue_since) else ""
-        if loan.node.cordoned and not loan.is_closed:
+        # A drain or an administrator may have set the cordon. An answer closes a plain Node in seconds.
+        is_ignored = loan.node.is_plain and loan.overdue_since is not None
+        if loan.is_unmanaged:
+            yield f"{asked} is unanswered.{since}"
+        elif loan.node.cordoned and not loan.is_closed and not is_ignored:
             yield (
                 f"{asked} is under way: the cluster starts no more work here, "
                 f"but the machine has not left yet.{since}"
@@ -212,8 +257,11 @@ def other_causes(loan: Loan) -> list[str]:
     """Return a line for each cause beside a keep for which the owner has the host: a hold, and presence."""
     if (node := loan.node) is None or loan.problem or not (node.closed or (node.requested and node.is_plain)):
         return []
-    held = [_HELD] if loan.hold else []
-    if node.away_for is None:
+    if loan.is_unmanaged:
+        return []
+    held = [_hold_line(loan)] if loan.hold else []
+    # Before its answer, the cluster does not wait for an absence.
+    if node.away_for is None or not node.closed:
         return held
     wait = f"The cluster waits until you have been away for {node.away_for.text}"
     sign = next((it for it in Sign if it in loan.signs), None)
@@ -227,10 +275,20 @@ def other_causes(loan: Loan) -> list[str]:
     return [f"You have been away for {node.away_for.text}, so the cluster may lend it at any moment.", *held]
 
 
+def _hold_line(loan: Loan) -> str:
+    if not loan.is_closed:
+        return _HOLD_TO_COME
+    return _HELD_WITH_PODS if loan.has_pods else _HELD
+
+
 def _why_lent(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterator[str]:
     age = node.lent_for if node.lent_since else node.age
     since = f" on {_shown(loan.at - timedelta(seconds=age), zone)}" if age and age > 0 else ""
-    yield f"Its schedule, or your IT department, has begun this loan{since}."
+    # A plain Node is also open after a new registration, or after the loss of its taint.
+    if node.lent_since or (node.managed and not node.claimed):
+        yield f"Its schedule, or your IT department, has begun this loan{since}."
+    else:
+        yield "It is open to other people's work, although 5-Spot has begun no loan."
     if loan.sleep.value:
         yield loan.sleep.value
 
@@ -238,13 +296,14 @@ def _why_lent(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterator[str]
 def _causes(
     loan: Loan, config: AgentConfig, *, hangs: bool, failures: Mapping[Trigger, str], source: str
 ) -> Iterator[str]:
+    in_doubt = loan.runs_kubernetes or loan.is_unmanaged
     if hangs:
         yield f"The agent hangs, so no program gives it back now. Use `sudo {AGENT_PROGRAM} request`."
     elif source == SOURCE and not config.armed:
         yield f"No program gives it back: the agent has no list yet. It waits for one from {source}."
     elif config.looks_for or not config.triggers:
         yield (
-            f"These programs {'should ' if loan.runs_kubernetes else ''}give it back: "
+            f"These programs {'should ' if in_doubt else ''}give it back: "
             f"{', '.join(config.looks_for) or 'none'}."
         )
     if config.exceptions:
@@ -253,7 +312,7 @@ def _causes(
         if failure := failures.get(trigger):
             yield f"{trigger.for_owner_if_failed}: {one_line(failure)}."
         else:
-            yield trigger.for_owner.format(gives="should give" if loan.runs_kubernetes else "gives")
+            yield trigger.for_owner.format(gives="should give" if in_doubt else "gives")
 
 
 def _shown(at: datetime, zone: tzinfo | None) -> str:

@@ -5,10 +5,11 @@ from typing import Final
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.instant import later
+from fivespot.core.protocol.marks import LEASE
 
 _MARGIN: Final = timedelta(minutes=2)
 """For the network, and for the Node to become Ready."""
-_PATIENCE: Final = timedelta(minutes=10)
+_LOAN_TIMEOUT: Final = timedelta(minutes=10)
 """After `wake-at`, the host waits so long for a word of the controller."""
 _SLEPT: Final = timedelta(seconds=30)
 """A longer time between two checks was a sleep."""
@@ -30,14 +31,17 @@ def alarms_of(node: NodeState | None) -> tuple[datetime, ...]:
 
 def next_alarm(node: NodeState | None, now: datetime) -> datetime | None:
     """Return the time for the timer; None if the host needs none."""
-    return next((it for it in alarms_of(node) if it > now), None)
+    return next((it for it in _timer_alarms(node) if it > now), None)
 
 
 def awaits_loan(node: NodeState | None, now: datetime) -> bool:
-    """Whether the Node is about to be wanted, or is wanted and only waits for the absence of its owner."""
+    """Whether the Node is about to be wanted, or is wanted and only waits for the absence of its owner.
+
+    The question may last for days. So it counts only while the controller renews `wake-at`.
+    """
     if node is None or not (alarms := alarms_of(node)):
         return False
-    return alarms[0] <= now < later(alarms[-1], _PATIENCE) or node.is_asked(now)
+    return alarms[0] <= now < later(alarms[-1], LEASE if node.is_asked(now) else _LOAN_TIMEOUT)
 
 
 def has_slept(checked: datetime, now: datetime) -> bool:
@@ -47,4 +51,9 @@ def has_slept(checked: datetime, now: datetime) -> bool:
 
 def was_woken(node: NodeState | None, checked: datetime, now: datetime) -> bool:
     """Whether it was the timer that has ended a sleep since the last check."""
-    return any(checked < it <= now < later(it, _RESUME) for it in alarms_of(node))
+    return any(checked < it <= now < later(it, _RESUME) for it in _timer_alarms(node))
+
+
+def _timer_alarms(node: NodeState | None) -> list[datetime]:
+    """Return the alarms that get a timer. None wakes a host while its owner keeps it."""
+    return [it for it in alarms_of(node) if node is not None and not node.is_kept(it)]

@@ -5,8 +5,8 @@ from typing import Final
 
 from fivespot.core.decision.policy import Policy
 from fivespot.core.instant import LAST_SECOND, from_seconds, later
+from fivespot.core.protocol.marks import LEASE
 
-_AHEAD: Final = timedelta(hours=2)
 _RENEWED_BEFORE: Final = timedelta(hours=1)
 
 
@@ -14,9 +14,9 @@ def lease_end(present: datetime | None, now: datetime, policy: Policy) -> dateti
     """Return the end that the mark should have: the `present` one, until that needs its renewal."""
     if not policy.renew_marks:
         return from_seconds(LAST_SECOND)
-    if present is not None and now < renewal_of(present) and present <= later(now, _AHEAD):
+    if present is not None and now < renewal_of(present) and present <= later(now, LEASE):
         return present
-    return later(now, _AHEAD).replace(microsecond=0)
+    return later(now, LEASE).replace(microsecond=0)
 
 
 def next_check_of(end: datetime, now: datetime, policy: Policy) -> datetime:

@@ -95,7 +95,7 @@ class Desk:
         self._check()
         node, now, at = self.read(), self._clock.monotonic(), self._clock.now()
         match, self._match = self._match, None
-        has_pods = node.closed and node.has_pods and not self.old
+        has_pods = node.closed and not node.is_idle and not self.old
         lent = match is not None and not node.closed and was_lent(match, node, now)
         reason = match.reason if match is not None and (lent or has_pods) else ""
         reason = reason or KEEP_REASON * (node.is_kept(at) and (has_pods or not (node.closed or self.old)))

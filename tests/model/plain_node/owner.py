@@ -146,7 +146,7 @@ def agent_reports(life: Life) -> bool:
     if node is None or config is None:
         return False
     # The agent of the last release rests on each closed Node.
-    watches = not node.closed or (node.has_pods and not host.old)
+    watches = not node.closed or (not node.is_idle and not host.old)
     if watches and node.requested:
         return False
     if watches and host.there:

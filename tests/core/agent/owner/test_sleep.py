@@ -29,8 +29,13 @@ def test_lock_is_only_for_a_loan_or_the_wait_for_it(subtests: pytest.Subtests) -
         ("woken", WANTED, -7, Sleep.AWAITS_LOAN),
         ("lent, before the label", attrs.evolve(LENT, wake_at=NOW), 0, Sleep.AWAITS_LOAN),
         ("no word of the controller", WANTED, 10, Sleep.ALLOWED),
-        ("the owner has left late", attrs.evolve(ASKED, wake_at=NOW), 200, Sleep.AWAITS_LOAN),
-        ("the window is over", attrs.evolve(ASKED, wake_at=NOW), 720, Sleep.ALLOWED),
+        ("the owner has left late", attrs.evolve(ASKED, wake_at=NOW), 119, Sleep.AWAITS_LOAN),
+        ("asked, but not renewed", attrs.evolve(ASKED, wake_at=NOW), 120, Sleep.ALLOWED),
+        ("kept", attrs.evolve(WANTED, kept_until=NOW), -1, Sleep.ALLOWED),
+        ("kept, and still lent", attrs.evolve(awake, kept_until=NOW), -1, Sleep.ALLOWED),
+        ("requested, and still lent", attrs.evolve(LENT, wake_at=NOW, requested=True), 0, Sleep.ALLOWED),
+        ("a stale request", attrs.evolve(WANTED, requested=True), 0, Sleep.AWAITS_LOAN),
+        ("the window is over", attrs.evolve(ASKED, wake_at=NOW + 700 * MINUTE), 720, Sleep.ALLOWED),
     ):
         with subtests.test(name):
             assert wanted_sleep(node, NOW + minutes * MINUTE, owner_there=False) is state

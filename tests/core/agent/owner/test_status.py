@@ -22,13 +22,14 @@ from fivespot.core.agent.owner.keeping import (
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.agent.owner.status import LAST_RESORT, Loan, status_lines
+from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import KEEP_REASON, PRESENCE_REASON, Cause
 from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
 
 MORNING = NOW + timedelta(hours=13)
 KEPT = attrs.evolve(CLOSED, kept_until=MORNING)
 LENT = attrs.evolve(CLOSED, closed=False, lent_since="x", lent_for=3600)
-BUSY = attrs.evolve(CLOSED, has_pods=True)
+BUSY = attrs.evolve(CLOSED, pods=ClosedPods.STOPPABLE)
 HOUR = timedelta(hours=1)
 JOINED = attrs.evolve(CLOSED, closed=False, age=60)
 
@@ -132,7 +133,7 @@ def test_any_mark_on_the_node_has_a_status(text: str, behind: int) -> None:
     [
         (LENT, None, 0, None),
         (KEPT, None, 0, None),
-        (attrs.evolve(KEPT, has_pods=True), None, 0, "owner-keeps"),
+        (attrs.evolve(KEPT, pods=ClosedPods.STOPPABLE), None, 0, "owner-keeps"),
         (BUSY, None, 0, None),
         (attrs.evolve(LENT, kept_until=MORNING), None, 0, "owner-keeps"),
         (attrs.evolve(LENT, kept_until=MORNING), NOW, 0, None),
@@ -189,7 +190,7 @@ def test_no_cause_hides_another(node, hold, kept: bool, signs) -> None:
 def test_cancel_in_a_drain_names_the_coming_hold() -> None:
     for reason, held in (("process-match: java", True), (KEEP_REASON, False)):
         lines = answer_to_cancel(loan(KEPT), loan(attrs.evolve(requested(LENT, 0), reason=reason))).lines
-        assert ("taken back" in lines[-1], "may be lent" in lines[0]) == (held, not held)
+        assert ("will stay yours" in lines[-1], "may be lent" in lines[0]) == (held, not held)
 
 
 def test_further_cause_moves_no_line() -> None:
@@ -220,3 +221,48 @@ def test_request_has_an_effect_on_a_closed_node_with_pods() -> None:
         ok, lines = answer_to_request(state)
         assert (ok, "no effect" in " ".join(lines)) == (True, False)
     assert LAST_RESORT in status_lines(loan(requested(BUSY, 60)), AgentConfig())
+
+
+def answers(state: Loan) -> list[str]:
+    """Return the texts of `status`, `request` and `request --until`."""
+    status = status_lines(state, AgentConfig(match_commands=("steam",)))
+    return [" ".join(it) for it in (status, answer_to_request(state).lines, answer_to_until(state).lines)]
+
+
+@pytest.mark.parametrize("cordoned", [False, True])
+def test_unanswered_request_is_not_reported_as_done(cordoned: bool) -> None:
+    node = attrs.evolve(requested(ASKED, 60), closed=False, lent_since="x", cordoned=cordoned)
+    for text in answers(loan(node)):
+        assert "is unanswered" in text
+        assert not any(it in text for it in ("taken back", "under way", "The cluster waits"))
+
+
+@pytest.mark.parametrize(
+    ("pods", "said"), [(ClosedPods.ENDING, "is ending"), (ClosedPods.STAYING, "stays, ")]
+)
+def test_work_that_no_request_ends_is_named(pods: ClosedPods, said: str) -> None:
+    for text in answers(loan(attrs.evolve(CLOSED, pods=pods, hold=Cause.PRESENCE))):
+        assert ("work still runs" in text, said in text, "taken back" in text) == (True, True, False)
+
+
+@pytest.mark.parametrize(
+    ("labels", "annotations", "managed"),
+    [
+        ({}, {}, False),
+        ({names.CONSENT: "lab"}, {}, False),
+        ({names.AGENT_LABEL: "enabled"}, {names.CLAIMED_BY: "lab/a", names.LENT_SINCE: "x"}, False),
+        ({names.CONSENT: "la"}, {names.CLAIMED_BY: "lab/a", names.LENT_SINCE: "x"}, False),
+        ({names.CONSENT: "lab"}, {names.CLAIMED_BY: "lab/a", names.LENT_SINCE: "x"}, True),
+        ({}, {names.NODE_MACHINE: "a"}, True),
+        ({names.AGENT_LABEL: "enabled"}, {}, True),
+    ],
+)
+def test_only_a_managed_node_gets_a_promise(labels: dict, annotations: dict, managed: bool) -> None:
+    metadata = {"uid": "u", "resourceVersion": "1", "labels": labels, "annotations": annotations}
+    for text in answers(loan(requested(node_state({"metadata": metadata}), 0))):
+        assert ("seconds" in text, "does not manage" not in text) == (managed, managed)
+
+
+@pytest.mark.parametrize("marks", [{"managed": False}, {"claimed": True}], ids=["new Node", "lost taint"])
+def test_open_node_without_a_loan_blames_no_schedule(marks: dict) -> None:
+    assert "has begun no loan" in answers(loan(attrs.evolve(JOINED, **marks)))[0]

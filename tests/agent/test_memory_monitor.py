@@ -2,8 +2,6 @@
 
 from pathlib import Path
 
-import pytest
-
 from fivespot.adapters.node.originals import kernel_text
 from fivespot.adapters.node.weights import SHORTAGE
 from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME, OwnPods, own_pods_in
@@ -20,7 +18,6 @@ def add_pod(scene: Scene, node: str, kind: str) -> str:
     return scene.api.create("v1", "pods", {"metadata": meta, "spec": spec}, "default")["metadata"]["uid"]
 
 
-@pytest.mark.quick(0)
 def test_agent_and_unit_share_pods_and_shortage(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         own = frozenset({add_pod(scene, "desk-7", "DaemonSet")})

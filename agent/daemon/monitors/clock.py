@@ -1,0 +1,33 @@
+"""Reads the clocks of the host, and sends `Tick`."""
+
+import time
+from datetime import UTC, datetime
+from queue import Empty, SimpleQueue
+from typing import Final, NoReturn
+
+from fivespot.agent.daemon.store import Store
+from fivespot.core.agent.actions import ScheduleTick
+from fivespot.core.agent.events import Tick
+from fivespot.core.agent.state import Clocks
+
+_LONGEST_WAIT: Final = 10.0
+"""Seconds. A sleep lock has to end in time, also if the watcher and the network both hang."""
+
+
+def host_clocks() -> Clocks:
+    """Return the present."""
+    return Clocks(datetime.now(UTC), time.clock_gettime(time.CLOCK_BOOTTIME), time.monotonic())
+
+
+def send_ticks(store: Store, scheduled: SimpleQueue[ScheduleTick]) -> NoReturn:
+    """Send a tick now, and then at the time that was scheduled last."""
+    due_at = 0.0
+    while True:
+        uptime = store.clocks().uptime
+        if uptime >= due_at:
+            due_at = uptime + _LONGEST_WAIT
+            store.send(Tick())
+        try:
+            due_at = scheduled.get(timeout=due_at - uptime).uptime
+        except Empty:
+            continue

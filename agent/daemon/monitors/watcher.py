@@ -1,0 +1,164 @@
+"""The main thread: it matches the programs that start, performs scans, and checks the host once a second."""
+
+import time
+from collections import deque
+from typing import Final, NoReturn
+
+from fivespot.adapters.node.detector import Choice, Detector, open_detector
+from fivespot.adapters.node.procfs import Procfs
+from fivespot.adapters.node.workers import PATIENCE
+from fivespot.agent.config.file import ListFile
+from fivespot.agent.daemon.monitors.host import HostMonitor
+from fivespot.agent.daemon.monitors.programs import Programs
+from fivespot.agent.daemon.store import Store
+from fivespot.agent.telemetry import Telemetry
+from fivespot.core.agent.actions import BeginScan
+from fivespot.core.agent.events import ExecsLost, HostChecked, Matched, ScanFinished
+from fivespot.core.agent.matching.proc_events import EventsLost
+from fivespot.core.agent.rules.requests import expects_request
+from fivespot.core.agent.rules.scans import read_config
+
+_CHECK_INTERVAL: Final = 1.0
+"""Seconds between two checks of the host."""
+_DETECTOR_RETRY: Final = 300.0
+"""Seconds between two tries to use the kernel's events instead of polling."""
+
+
+class Watcher:
+    """Sends what it finds among the processes.
+
+    Args:
+        store: takes the events.
+        file: has the list; None if the Node has it.
+        procfs: reads the processes.
+        choice: which detector to open.
+        host: has the other readings.
+        telemetry: gets the matches, and the detector in use.
+
+    Raises:
+        DetectorUnavailable: the chosen detector does not work.
+    """
+
+    def __init__(
+        self,
+        store: Store,
+        file: ListFile | None,
+        procfs: Procfs,
+        choice: Choice,
+        host: HostMonitor,
+        telemetry: Telemetry,
+    ) -> None:
+        self.scans: deque[BeginScan] = deque()
+        """The scans that the decision has asked for."""
+        self._store = store
+        self._file = file
+        self._procfs = procfs
+        self._choice = choice
+        self._host = host
+        self._telemetry = telemetry
+        self._config = store.state.scans.config
+        self._programs = Programs(procfs, self._config, telemetry, self._report)
+        self._is_scanning = False
+        self._check_at = 0.0
+        self._detector = self._open_detector()
+
+    def run(self) -> NoReturn:
+        """Watch until an exception, such as the SystemExit of a signal."""
+        try:
+            while True:
+                if time.monotonic() >= self._check_at:
+                    self.check()
+                self.poll()
+        finally:
+            self.close()
+
+    def close(self) -> None:
+        """Close the detector, and connect to logind no more."""
+        self._detector.source.close()
+        self._host.sessions.stop()
+
+    def scan_once(self) -> None:
+        """Match every process that runs now, without the triggers."""
+        self._store.send(HostChecked())
+        self._begin_scans()
+        self.finish_scan()
+
+    def check(self) -> None:
+        """Send the state of the list and of the host, and begin the scan that follows from it."""
+        now = time.monotonic()
+        self._check_at = now + _CHECK_INTERVAL
+        if self._choice is Choice.AUTO and self._detector.name is Choice.POLL and now >= self._retry_at:
+            self._replace_detector()
+        self._check_file()
+        self._store.send(self._host.check(self._store.state, self._programs))
+        self._begin_scans()
+
+    def poll(self) -> None:
+        """Match the next program that starts, and then one process of a scan.
+
+        A scan must not delay the events, because a program may run for only a millisecond.
+        """
+        source = self._detector.source
+        try:
+            pid = source.wait(self._longest_wait())
+        except EventsLost:
+            self._telemetry.overflows += 1
+            self._store.send(ExecsLost())
+            self._begin_scans()
+            return
+        if pid is not None:
+            self._programs.examine(pid, announced=source.announces)
+        self._scan_next()
+
+    def finish_scan(self) -> None:
+        """Match the remaining processes of the scan."""
+        while self._is_scanning:
+            time.sleep(0 if self._programs.has_unread else PATIENCE)
+            self._scan_next()
+
+    def _longest_wait(self) -> float:
+        if self._programs.has_unread:
+            return 0
+        return _CHECK_INTERVAL if self._programs.is_done else PATIENCE
+
+    def _report(self, reason: str, executable: str) -> bool:
+        return expects_request(self._store.send(Matched(reason, executable)))
+
+    def _check_file(self) -> None:
+        if self._file is not None and self._file.has_changed():
+            self._store.send(read_config(self._file.load))
+
+    def _begin_scans(self) -> None:
+        while self.scans:
+            scan = self.scans.popleft()
+            before = self._config
+            self._config = scan.config
+            if scan.config != before:
+                self._programs.use(scan.config)
+            # A new detector would lose the events that wait in the present one.
+            if self._detector.name is Choice.POLL and scan.config.poll_interval != before.poll_interval:
+                self._replace_detector()
+            if scan.again:
+                self._programs.report_again()
+            self._programs.begin_scan(whole=scan.whole)
+            self._is_scanning = True
+
+    def _scan_next(self) -> None:
+        self._programs.proceed()
+        if self._is_scanning and self._programs.is_done:
+            self._is_scanning = False
+            # A list that has changed during the scan must be known before the scan's result.
+            self._check_file()
+            hidden = self._procfs.hidden_problem()
+            self._store.send(ScanFinished(hidden=hidden, owner_first=self._host.memory.is_owner_first()))
+
+    def _open_detector(self) -> Detector:
+        self._retry_at = time.monotonic() + _DETECTOR_RETRY
+        detector = open_detector(self._choice, self._procfs, self._config.poll_interval.total_seconds())
+        self._telemetry.use_detector(detector.name, detector.reason)
+        return detector
+
+    def _replace_detector(self) -> None:
+        previous = self._detector
+        self._detector = self._open_detector()
+        previous.source.close()

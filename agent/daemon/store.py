@@ -1,0 +1,44 @@
+"""The one state of the running agent, and its lock."""
+
+from collections.abc import Callable
+from threading import Condition
+
+from fivespot.core.agent.actions import Action
+from fivespot.core.agent.decide import step
+from fivespot.core.agent.events import Event
+from fivespot.core.agent.state import AgentState, Clocks
+from fivespot.core.agent.view import is_fresh
+
+
+class Store:
+    """Runs the decision for each event. Nothing under its lock does I/O.
+
+    Args:
+        state: the first one.
+        enqueue: hands an action to the thread that performs it. It must not wait.
+        clocks: reads the host's clocks.
+    """
+
+    def __init__(
+        self, state: AgentState, enqueue: Callable[[Action], None], clocks: Callable[[], Clocks]
+    ) -> None:
+        self.state = state
+        """Any thread may read it: it is replaced, and never changed."""
+        self.clocks = clocks
+        self._enqueue = enqueue
+        self._changed = Condition()
+
+    def send(self, event: Event) -> AgentState:
+        """Decide on an event, and return the state after it."""
+        with self._changed:
+            self.state, actions = step(self.state, event, self.clocks())
+            # Under the lock, so that each thread gets its actions in the order of their decisions.
+            for action in actions:
+                self._enqueue(action)
+            self._changed.notify_all()
+            return self.state
+
+    def await_sync(self, asked_at: float, seconds: float) -> None:
+        """Wait at most `seconds` for the end of a sync that began at this uptime or later."""
+        with self._changed:
+            self._changed.wait_for(lambda: is_fresh(self.state, asked_at), seconds)

@@ -1,0 +1,130 @@
+"""The one decision of the running agent (ADR/0069). The daemon, the model and the seeded runs all call it.
+
+A step has two halves. A handler takes the event into the state. Then each plan compares the state with what
+should be, and returns the actions for the difference. So no rule depends on which event has come last.
+"""
+
+from collections.abc import Callable, Iterator, Mapping
+from typing import Any, Final
+
+from fivespot.core.agent import events
+from fivespot.core.agent.actions import Action, SetProblem, StoreKeep, StoreMatches
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.owner.delivery import Match
+from fivespot.core.agent.owner.keeping import Keep
+from fivespot.core.agent.rules import (
+    heartbeats,
+    keeps,
+    lifetime,
+    node_sync,
+    requests,
+    scans,
+    sleep_lock,
+    wake_timer,
+    watch,
+)
+from fivespot.core.agent.state import (
+    AgentState,
+    Clocks,
+    Keeping,
+    KnownNode,
+    Requests,
+    Scans,
+    Settings,
+    Step,
+    Watch,
+)
+
+_HANDLERS: Final[Mapping[type, tuple[Callable[[AgentState, Any, Clocks], Step], ...]]] = {
+    events.Tick: (),
+    events.HostChecked: (
+        watch.on_host_checked,
+        requests.on_host_checked,
+        scans.on_host_checked,
+        lifetime.on_host_checked,
+    ),
+    events.Matched: (requests.on_matched,),
+    events.Unlocked: (requests.on_unlocked,),
+    events.ScanFinished: (scans.on_scan_finished, heartbeats.on_scan_finished),
+    events.ExecsLost: (scans.on_execs_lost,),
+    events.ConfigRead: (scans.on_config_read,),
+    events.ShortageRead: (heartbeats.on_shortage_read,),
+    events.KubernetesSearched: (lifetime.on_kubernetes_searched,),
+    events.StatusAsked: (node_sync.on_status_asked,),
+    events.HostRequested: (requests.on_host_requested,),
+    events.KeepRequested: (keeps.on_keep_requested, requests.on_keep_requested),
+    events.NodeRead: (
+        node_sync.remember_node,
+        scans.on_node_read,
+        requests.on_node_read,
+        sleep_lock.on_node_read,
+        node_sync.on_call_succeeded,
+    ),
+    events.NodeMissing: (scans.on_node_missing, node_sync.on_node_missing),
+    events.CallFailed: (node_sync.on_call_failed,),
+    events.PowerRead: (sleep_lock.on_power_read,),
+    events.LockAnswered: (sleep_lock.on_lock_answered,),
+    events.SuspendAnswered: (sleep_lock.on_suspend_answered,),
+    events.TimerAnswered: (wake_timer.on_timer_answered,),
+}
+"""The handlers of each event, in their order."""
+_PLANS: Final = (node_sync.plan, sleep_lock.plan, wake_timer.plan, lifetime.plan)
+
+
+def start(
+    settings: Settings,
+    clocks: Clocks,
+    *,
+    node_name: str,
+    listed: AgentConfig | str,
+    waiting: tuple[Match, ...] = (),
+    keep: Keep | None = None,
+) -> Step:
+    """Return the state of an agent that starts. Its work begins with the first event.
+
+    Args:
+        settings: its options.
+        clocks: the present.
+        node_name: the name of its Node, as far as it is known without credentials.
+        listed: the list of its file, or the text of the last `StoreList` if it follows its Node.
+        waiting: the matches of the last `StoreMatches`.
+        keep: that of the last `StoreKeep`.
+    """
+    unread = f"Node {node_name} has not been read yet"
+    actions: list[Action] = [] if settings.dry_run else [SetProblem("node", unread, "info")]
+    if isinstance(listed, str):
+        read = scans.read_node_list(listed)
+        first_scans = Scans(config=read.config or AgentConfig(), node_text=listed)
+        actions.append(SetProblem("configuration", read.problem))
+    else:
+        first_scans = Scans(config=listed)
+    state = AgentState(
+        settings=settings,
+        known=KnownNode(name=node_name, error=unread),
+        requests=Requests(waiting=waiting, shown=next(iter(waiting), None)),
+        keeping=Keeping(keep=keep, has_plain_node=keep is not None and bool(keep.node_uid)),
+        scans=first_scans,
+        watch=Watch(progress_at=clocks.awake),
+    )
+    return Step(state, tuple(actions))
+
+
+def step(state: AgentState, event: events.Event, clocks: Clocks) -> Step:
+    """Return the state after an event, and the actions to perform. Each call must get its one result."""
+    before = state
+    actions: list[Action] = []
+    for handler in _HANDLERS[type(event)]:
+        state, more = handler(state, event, clocks)
+        actions += more
+    for plan in _PLANS:
+        state, more = plan(state, clocks)
+        actions += more
+    return Step(state, (*actions, *_file_writes(before, state)))
+
+
+def _file_writes(before: AgentState, after: AgentState) -> Iterator[Action]:
+    """Yield the writes by which the owner's requests outlast a restart of the agent."""
+    if after.requests.waiting != before.requests.waiting:
+        yield StoreMatches(after.requests.waiting)
+    if after.keeping.keep != before.keeping.keep:
+        yield StoreKeep(after.keeping.keep)

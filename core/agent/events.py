@@ -1,0 +1,234 @@
+"""What the running agent notices, as values. An event states a fact, and draws no conclusion."""
+
+import math
+from collections.abc import Mapping
+from datetime import datetime
+from enum import Enum, auto
+
+import attrs
+
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.node import NodeState
+from fivespot.core.agent.owner.authors import Asker
+from fivespot.core.agent.owner.power import Lid
+from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.sessions import Session
+
+
+@attrs.frozen
+class Tick:
+    """Time has passed."""
+
+
+# The host
+
+
+@attrs.frozen
+class Desktop:
+    """What logind shows.
+
+    Attributes:
+        problem: why no unlock would be noticed; empty if it would. None until logind has answered.
+        sign: what the sessions show of the owner; None if no session is in use.
+    """
+
+    problem: str | None = None
+    sign: Sign | None = Sign.UNKNOWN
+
+
+@attrs.frozen(kw_only=True)
+class HostChecked:
+    """The state of the host, once a second.
+
+    Attributes:
+        program_runs: whether a process that has matched still runs.
+        unread_arguments: why the arguments of processes are not read; empty if they are.
+        reading_since: `Clocks.awake` at the start of the oldest unfinished read of a process.
+        processor_times: the seconds of each of the owner's control groups; None if they were not read.
+        load_problem: why that read has failed.
+        file_is_missing: whether the file of `--while-exists` is missing.
+    """
+
+    program_runs: bool = False
+    unread_arguments: str = ""
+    reading_since: float = math.inf
+    desktop: Desktop = Desktop()
+    processor_times: Mapping[str, float] | None = None
+    load_problem: str = ""
+    file_is_missing: bool = False
+
+
+@attrs.frozen
+class Matched:
+    """A listed program runs."""
+
+    reason: str
+    executable: str = ""
+
+
+@attrs.frozen
+class Unlocked:
+    """A person has unlocked the screen, or logged in."""
+
+    reason: str
+
+
+@attrs.frozen(kw_only=True)
+class ScanFinished:
+    """The last `BeginScan` has ended.
+
+    Attributes:
+        hidden: why the processes of other users cannot be seen; empty if they can.
+        owner_first: whether the owner has precedence over the pods.
+    """
+
+    hidden: str = ""
+    owner_first: bool = False
+
+
+@attrs.frozen
+class ExecsLost:
+    """The kernel has dropped events, so programs may have started unnoticed."""
+
+
+@attrs.frozen
+class ConfigRead:
+    """The list has changed. `config` is None if the new one is refused."""
+
+    config: AgentConfig | None
+    problem: str = ""
+
+
+@attrs.frozen
+class ShortageRead:
+    """`owner-first` has other words for the heartbeat."""
+
+    words: str
+
+
+@attrs.frozen
+class KubernetesSearched:
+    """The pid and name of a kubelet or of a pod's process; 0 if there is none."""
+
+    pid: int = 0
+    comm: str = ""
+
+
+# The owner's commands
+
+
+@attrs.frozen
+class StatusAsked:
+    """A user waits for the present state of the Node."""
+
+
+@attrs.frozen
+class HostRequested:
+    """The user with this uid has run `request`."""
+
+    uid: int
+
+
+@attrs.frozen
+class KeepRequested:
+    """A user has run `request --until`, or `--cancel` if the end has passed."""
+
+    until: datetime
+    asker: Asker
+
+
+# The results of `NodeCall`. `name` is the Node's: it may change with the credentials.
+
+
+@attrs.frozen
+class NodeRead:
+    """The call has succeeded, and returned this Node."""
+
+    name: str
+    node: NodeState
+
+
+@attrs.frozen
+class NodeMissing:
+    """The cluster has no such Node. With `not_joined`, that text says why the host has no cluster."""
+
+    name: str
+    not_joined: str = ""
+
+
+class Failure(Enum):
+    """Why a call has failed."""
+
+    CONFLICT = auto()
+    """The Node has changed since its last read."""
+    REFUSED = auto()
+    """The cluster forbids the call."""
+    OTHER = auto()
+    """A write may still have been applied."""
+
+
+@attrs.frozen
+class CallFailed:
+    """The call has failed."""
+
+    name: str
+    failure: Failure
+    message: str
+
+
+# The results of `SleepCall` and `SetTimer`. An empty `problem` means success.
+
+
+@attrs.frozen(kw_only=True)
+class PowerRead:
+    """What limits a sleep lock, and whether logind has ours. `problem` says why `sessions` is unknown."""
+
+    lid: Lid = Lid.OPEN
+    on_battery: bool = False
+    lock_is_held: bool = False
+    sessions: tuple[Session, ...] = ()
+    problem: str = ""
+
+
+@attrs.frozen
+class LockAnswered:
+    """The result of `TakeLock`."""
+
+    problem: str = ""
+
+
+@attrs.frozen
+class SuspendAnswered:
+    """The result of `Suspend`."""
+
+    problem: str = ""
+
+
+@attrs.frozen
+class TimerAnswered:
+    """The result of `SetTimer`."""
+
+    problem: str = ""
+
+
+Event = (
+    Tick
+    | HostChecked
+    | Matched
+    | Unlocked
+    | ScanFinished
+    | ExecsLost
+    | ConfigRead
+    | ShortageRead
+    | KubernetesSearched
+    | StatusAsked
+    | HostRequested
+    | KeepRequested
+    | NodeRead
+    | NodeMissing
+    | CallFailed
+    | PowerRead
+    | LockAnswered
+    | SuspendAnswered
+    | TimerAnswered
+)

@@ -1,0 +1,15 @@
+"""The rules of the running agent, by subject. `decide.py` calls their handlers (`on_…`) and plans.
+
+| module       | question                                                          |
+| ------------ | ----------------------------------------------------------------- |
+| `scans`      | which list is in force, and when are the processes read?          |
+| `triggers`   | what do `onUnlock` and `onLoad` show of the owner?                |
+| `watch`      | is the owner there, or is the agent blind?                        |
+| `requests`   | what requests the host back?                                      |
+| `keeps`      | until when does the owner keep the host?                          |
+| `heartbeats` | when does the Node get a heartbeat, and what does that say?       |
+| `node_sync`  | which call of the API server comes next, and when?                |
+| `sleep_lock` | may the host sleep?                                               |
+| `wake_timer` | when does it wake?                                                |
+| `lifetime`   | when does the agent end?                                          |
+"""

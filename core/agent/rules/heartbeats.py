@@ -1,0 +1,85 @@
+"""When the Node gets a heartbeat, and what that says. A heartbeat lets pods onto the Node (ADR/0048)."""
+
+from typing import Final
+
+from attrs import evolve
+
+from fivespot.core.agent.actions import WriteHeartbeat
+from fivespot.core.agent.events import ScanFinished, ShortageRead
+from fivespot.core.agent.node import NodeState
+from fivespot.core.agent.rules import sleep_lock, wake_timer
+from fivespot.core.agent.rules.keeps import undelivered_end
+from fivespot.core.agent.rules.scans import scan_result
+from fivespot.core.agent.rules.triggers import trigger_states
+from fivespot.core.agent.rules.watch import presence_now
+from fivespot.core.agent.state import AgentState, Clocks, Step
+from fivespot.core.protocol.heartbeat import RENEW_AFTER, Heartbeat, of_duty, of_words
+
+_LOAN_FOLLOWS: Final = 5.0
+"""Seconds after the answer that the owner is away in which a loan will probably begin."""
+
+
+def on_shortage_read(state: AgentState, event: ShortageRead, _clocks: Clocks) -> Step:
+    """Take the words of `owner-first`."""
+    return Step(evolve(state, heartbeats=evolve(state.heartbeats, shortage=event.words)))
+
+
+def on_scan_finished(state: AgentState, _event: ScanFinished, _clocks: Clocks) -> Step:
+    """Let the next heartbeat be news. A new loan waits for one, although it may equal the last."""
+    return Step(evolve(state, heartbeats=evolve(state.heartbeats, tried=None)))
+
+
+def due_write(state: AgentState, clocks: Clocks) -> WriteHeartbeat | None:
+    """Return the write of the heartbeat that the Node needs now; None if it needs none, or must get none."""
+    node = state.node
+    if node is None or not _may_write(state, node, clocks):
+        return None
+    heartbeat = _heartbeat(state, node, clocks)
+    if heartbeat is None or (heartbeat == node.heartbeat and clocks.uptime < state.heartbeats.renew_at):
+        return None
+    return WriteHeartbeat(node, heartbeat, clocks.now)
+
+
+def has_news(state: AgentState, clocks: Clocks) -> bool:
+    """Whether a heartbeat should not wait for the next regular sync. One that was just refused does wait."""
+    write = due_write(state, clocks)
+    return write is not None and write.heartbeat != state.heartbeats.tried
+
+
+def record_write(state: AgentState, write: WriteHeartbeat, clocks: Clocks) -> AgentState:
+    """Return the state after a successful write."""
+    was_away = write.node.heartbeat is not None and write.node.heartbeat.is_away
+    begins_loan = write.node.closed and write.heartbeat.is_away and not was_away
+    heartbeats = evolve(
+        state.heartbeats,
+        renew_at=clocks.uptime + RENEW_AFTER,
+        expects_loan_until=clocks.uptime + _LOAN_FOLLOWS if begins_loan else 0.0,
+    )
+    return evolve(state, heartbeats=heartbeats)
+
+
+def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
+    """Whether the Node wants heartbeats, and has everything that the owner has asked for."""
+    if state.settings.once or state.known.error or not node.labelled:
+        return False
+    if undelivered_end(state, clocks) is not None:
+        return False
+    if node.closed:
+        # The answer includes each waiting match, and a build may never stop matching.
+        return node.is_asked(clocks.now)
+    return state.is_armed and not state.requests.waiting
+
+
+def _heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat | None:
+    """Return None while a part is unknown. Without it, the heartbeat would look like an older agent's."""
+    heartbeat = scan_result(state, clocks)
+    if heartbeat is None or sleep_lock.is_pending(state):
+        return None
+    for trigger, found in trigger_states(state).items():
+        if found.problem is None:
+            return None
+        heartbeat |= of_duty(trigger, works=not found.problem)
+    if state.heartbeats.shortage and not node.closed:
+        heartbeat |= of_words(state.heartbeats.shortage.split())
+    answer = presence_now(state, clocks).answer(clocks.uptime, node, clocks.now)
+    return heartbeat | answer | sleep_lock.heartbeat_part(state) | wake_timer.heartbeat_part(state)

@@ -1,0 +1,95 @@
+"""`5spot-agent request --until`: it counts on the host at once, and is written to each Node that lacks it."""
+
+from datetime import datetime
+
+from attrs import evolve
+
+from fivespot.core.agent.actions import Log, SetProblem, WriteKeep
+from fivespot.core.agent.events import CallFailed, Failure, KeepRequested
+from fivespot.core.agent.node import NodeState
+from fivespot.core.agent.owner.authors import ends_after, overruling_author
+from fivespot.core.agent.owner.keeping import REFUSED_FOR_GOOD, keep_of, keep_on
+from fivespot.core.agent.state import AgentState, Clocks, Step, with_urgent_sync
+from fivespot.core.instant import format_instant
+
+
+def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -> Step:
+    """Take a user's new end, as far as it shortens no other user's, and log it."""
+    keep = state.keeping.keep
+    uid = event.asker.uid
+    before = keep.ends(state.node, clocks.now, clocks.uptime) if keep is not None else {}
+    ends = ends_after(before, event.asker, event.until, clocks.now)
+    author = overruling_author(ends, event.until)
+    if author is None or uid in before:
+        keep = keep_of(ends, clocks.now, clocks.uptime)
+    option = f"--until {format_instant(event.until)}" if clocks.now < event.until else "--cancel"
+    if author is None:
+        log = Log("info", f"accepted `request {option}`", (("uid", uid),))
+    else:
+        why = f"uid {author} keeps this machine until {format_instant(ends[author])}"
+        verb = "changed only the user's own end by" if uid in before else "refused"
+        log = Log("warning", f"{verb} `request {option}`: {why}", (("uid", uid),))
+    state = evolve(state, keeping=evolve(state.keeping, keep=keep, overruled_by=author))
+    return Step(with_urgent_sync(state), (log,))
+
+
+def undelivered_end(state: AgentState, clocks: Clocks) -> datetime | None:
+    """Return the end that the Node lacks; None if it lacks none. An end that has passed cancels the keep."""
+    keep = state.keeping.keep
+    return None if keep is None else keep.waiting(state.known.node, clocks.now, clocks.uptime)
+
+
+def own_end(state: AgentState, clocks: Clocks) -> datetime | None:
+    """Return until when the owner keeps the host, whether a Node has that end or not; None without a keep."""
+    keep = state.keeping.keep
+    until = None if keep is None else keep.waiting(None, clocks.now, clocks.uptime)
+    return until if until is not None and clocks.now < until else None
+
+
+def node_with_keep(state: AgentState, clocks: Clocks) -> NodeState | None:
+    """Return the Node of this host as if the owner's last `--until` or `--cancel` had reached it."""
+    node = state.node
+    until = undelivered_end(state, clocks)
+    return node if node is None or until is None else evolve(node, kept_until=until)
+
+
+def due_write(state: AgentState, clocks: Clocks) -> WriteKeep | None:
+    """Return the write that a Node needs after its read; None if it needs none."""
+    node = state.node
+    keep = state.keeping.keep
+    until = undelivered_end(state, clocks)
+    if node is None or keep is None or until is None or not node.is_plain:
+        return None
+    if until <= clocks.now and node.kept_until is None:
+        return None
+    return WriteKeep(node, keep, until, clocks.now)
+
+
+def follow_node(state: AgentState, clocks: Clocks, written: WriteKeep | None = None) -> Step:
+    """Take over the keep of a Node that needs no write, or has just got one."""
+    node = state.node
+    keeping = state.keeping
+    if node is None:
+        return Step(state)
+    keep = keeping.keep
+    until = undelivered_end(state, clocks)
+    has_plain_node = keeping.has_plain_node or node.is_plain
+    # A Node of Cluster API cannot be kept. A plain Node looks the same until its machine claims it.
+    is_void = until is not None and (until <= clocks.now or not has_plain_node)
+    changed_meanwhile = written is not None and written.keep != keep
+    if (node.is_plain or is_void) and not changed_meanwhile:
+        keep = keep_on(node, keep, written=until is not None)
+    followed = evolve(keeping, keep=keep, has_plain_node=has_plain_node, has_failed=False, refusals=0)
+    return Step(evolve(state, keeping=followed), (SetProblem("keep", ""),) if keeping.has_failed else ())
+
+
+def record_failure(state: AgentState, event: CallFailed) -> Step:
+    """Count a write that has failed."""
+    refusals = state.keeping.refusals + 1 if event.failure is Failure.REFUSED else 0
+    problem = SetProblem("keep", f"`request --until` was not written: {event.message}")
+    return Step(evolve(state, keeping=evolve(state.keeping, has_failed=True, refusals=refusals)), (problem,))
+
+
+def needs_retry(state: AgentState) -> bool:
+    """Whether the last write has failed, and may succeed soon."""
+    return state.keeping.has_failed and state.keeping.refusals < REFUSED_FOR_GOOD

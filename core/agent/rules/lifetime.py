@@ -1,0 +1,108 @@
+"""When the agent ends: because it hangs, because its Node has lost the label, or because its host has left.
+
+The host has left when the file of `--while-exists` or the Node is gone, and no kubelet and no pod runs any
+more: pods outlive both.
+"""
+
+import math
+from typing import Final
+
+from attrs import evolve
+
+from fivespot.core.agent.actions import Exit, FindKubernetes, Log
+from fivespot.core.agent.events import HostChecked, KubernetesSearched
+from fivespot.core.agent.rules.watch import hangs, stalled_for
+from fivespot.core.agent.state import AgentState, Clocks, Lifetime, Step, with_urgent_sync
+
+_HANG_TIMEOUT: Final = 30
+"""Seconds without progress of the watcher after which the agent ends, to be started again."""
+_RESUME_TIMEOUT: Final = 5.0
+"""Seconds for the watcher to go on after the whole process was stopped, as in a paused virtual machine."""
+_MISSING_TIMEOUT: Final = 10.0
+"""Seconds after which a missing file counts as deleted. Before that, it may be about to be replaced."""
+_SEARCH_INTERVAL: Final = 5.0
+"""Seconds between two searches while the agent waits for Kubernetes to end."""
+
+
+def plan(state: AgentState, clocks: Clocks) -> Step:
+    """End an agent that hangs. It first delivers the matches that wait."""
+    lifetime = state.lifetime
+    seen_at = lifetime.hang_seen_at
+    if not hangs(state, clocks) or state.settings.dry_run or state.settings.once:
+        return Step(state if seen_at is None else evolve(state, lifetime=evolve(lifetime, hang_seen_at=None)))
+    if seen_at is None:
+        return Step(evolve(state, lifetime=evolve(lifetime, hang_seen_at=clocks.awake)))
+    is_certain = stalled_for(state, clocks) > _HANG_TIMEOUT and clocks.awake - seen_at >= _RESUME_TIMEOUT
+    if not is_certain or state.requests.waiting:
+        return Step(state)
+    text = f"a read has hung for {_HANG_TIMEOUT} seconds, so the agent ends; check the host's network mounts"
+    return _exit(state, Log("error", text), is_removed=False)
+
+
+def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> Step:
+    """End an agent without its label. If its host may have left, search for Kubernetes."""
+    if not (state.settings.while_labelled or state.settings.while_exists):
+        return Step(state)
+    lifetime = _observed(state, event, clocks)
+    state = evolve(state, lifetime=lifetime)
+    node = state.known.node
+    # A Node that registers again has no label yet, which does not turn the agent off.
+    if (
+        state.settings.while_labelled
+        and node is not None
+        and not node.labelled
+        and not lifetime.node_was_deleted
+    ):
+        return _exit(
+            state, Log("info", "the Node has lost the label of the agent; the agent ends"), is_removed=True
+        )
+    if _why_left(state, clocks):
+        if clocks.uptime < lifetime.search_at:
+            return Step(state)
+        state = evolve(state, lifetime=evolve(lifetime, search_at=math.inf))
+        return Step(with_urgent_sync(state), (FindKubernetes(),))
+    if not lifetime.awaited_pid:
+        return Step(state)
+    log = Log("info", "the host is in its cluster again; the agent stays installed")
+    return Step(evolve(state, lifetime=evolve(lifetime, awaited_pid=0)), (log,))
+
+
+def on_kubernetes_searched(state: AgentState, event: KubernetesSearched, clocks: Clocks) -> Step:
+    """End the agent of a host that has left."""
+    state = evolve(state, lifetime=evolve(state.lifetime, search_at=clocks.uptime + _SEARCH_INTERVAL))
+    why = _why_left(state, clocks)
+    if why and not event.pid:
+        return _exit(
+            state, Log("info", f"{why}, and no kubelet or pod runs; the agent ends"), is_removed=True
+        )
+    if not why or event.pid == state.lifetime.awaited_pid:
+        return Step(state)
+    text = f"{why}; the agent stays until the kubelet and all pods have ended"
+    log = Log("warning", text, (("pid", event.pid), ("comm", event.comm)))
+    return Step(evolve(state, lifetime=evolve(state.lifetime, awaited_pid=event.pid)), (log,))
+
+
+def _observed(state: AgentState, event: HostChecked, clocks: Clocks) -> Lifetime:
+    lifetime = state.lifetime
+    since = clocks.awake if lifetime.file_missing_since is None else lifetime.file_missing_since
+    is_labelled = state.known.node is not None and state.known.node.labelled
+    was_deleted = state.known.is_deleted or (lifetime.node_was_deleted and not is_labelled)
+    return evolve(
+        lifetime, file_missing_since=since if event.file_is_missing else None, node_was_deleted=was_deleted
+    )
+
+
+def _why_left(state: AgentState, clocks: Clocks) -> str:
+    """Return why the host seems to have left its cluster; empty if it does not."""
+    if state.settings.while_labelled and state.lifetime.node_was_deleted:
+        return "the Node was deleted"
+    since = state.lifetime.file_missing_since
+    if since is not None and clocks.awake - since >= _MISSING_TIMEOUT:
+        return f"{state.settings.while_exists} is gone"
+    return ""
+
+
+def _exit(state: AgentState, log: Log, *, is_removed: bool) -> Step:
+    if state.lifetime.has_ended:
+        return Step(state)
+    return Step(evolve(state, lifetime=evolve(state.lifetime, has_ended=True)), (log, Exit(is_removed)))

@@ -1,0 +1,200 @@
+"""Which call of the API server comes next. One call is in flight at a time.
+
+A sync has four stages, and skips each write that is not due:
+
+    read the Node -> write the keep -> write the request -> write the heartbeat
+
+The Node may have changed since its last read. So a match is dropped only by a sync that began after it.
+"""
+
+from typing import Final
+
+from attrs import evolve
+
+from fivespot.core.agent.actions import (
+    NodeCall,
+    ReadNode,
+    ScheduleTick,
+    SetProblem,
+    WriteHeartbeat,
+    WriteKeep,
+    WriteRequest,
+)
+from fivespot.core.agent.events import CallFailed, Failure, NodeMissing, NodeRead, StatusAsked
+from fivespot.core.agent.node import identity_problem
+from fivespot.core.agent.owner.delivery import awaits_kubelet
+from fivespot.core.agent.rules import heartbeats, keeps, requests
+from fivespot.core.agent.state import AgentState, Clocks, KnownNode, Step, with_urgent_sync
+from fivespot.core.retry import doubling_delay
+
+_SYNC_INTERVAL: Final = 10.0
+"""Seconds between two regular syncs. They also keep the connection open."""
+_BEFORE_LOAN: Final = 0.5
+"""The same while a loan is about to begin."""
+_FIRST_RETRY: Final = 0.1
+_LAST_RETRY: Final = 1.5
+"""Seconds between two syncs that fail while the owner waits."""
+_PAUSE: Final = 0.1
+"""Seconds after a match that led to no request. A build may start a hundred matching programs a second."""
+_IDLE_PAUSE: Final = 1.0
+"""The same on a closed Node, whose owner works all day."""
+
+
+def plan(state: AgentState, clocks: Clocks) -> Step:
+    """Begin a sync if one is due, or else ask for a tick at its time."""
+    sync = state.sync
+    if sync.call is not None or state.settings.dry_run:
+        return Step(state)
+    is_urgent = sync.is_urgent or heartbeats.has_news(state, clocks)
+    at = sync.not_before if is_urgent else max(sync.not_before, sync.due_at)
+    if clocks.uptime >= at:
+        return _begin(state, clocks)
+    if at == sync.tick_at:
+        return Step(state)
+    return Step(evolve(state, sync=evolve(sync, tick_at=at)), (ScheduleTick(at),))
+
+
+def on_status_asked(state: AgentState, _event: StatusAsked, _clocks: Clocks) -> Step:
+    """Read the Node for a user."""
+    return Step(with_urgent_sync(state))
+
+
+def remember_node(state: AgentState, event: NodeRead, _clocks: Clocks) -> Step:
+    """Take the Node of a response. The last error stays until the sync has succeeded as a whole."""
+    host = state.settings.host
+    mismatch = "" if host is None else identity_problem(event.name, host, event.node.identity)
+    known = KnownNode(name=event.name, node=event.node, mismatch=mismatch, error=state.known.error)
+    return Step(evolve(state, known=known))
+
+
+def on_call_succeeded(state: AgentState, _event: NodeRead, clocks: Clocks) -> Step:
+    """Go on with the next stage."""
+    match state.sync.call:
+        case WriteHeartbeat() as write:
+            state = heartbeats.record_write(state, write, clocks)
+            return Step(_rest(state, clocks), (SetProblem("heartbeat", ""),))
+        case WriteRequest():
+            return _succeed(state, clocks)
+        case WriteKeep() as written:
+            state, actions = keeps.follow_node(state, clocks, written)
+        case _:
+            if (due := keeps.due_write(state, clocks)) is not None:
+                return _call(state, due)
+            state, actions = keeps.follow_node(state, clocks)
+    return (_request(state, clocks) or _succeed(state, clocks)).after(*actions)
+
+
+def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> Step:
+    """End the sync, unless a later stage can still succeed."""
+    is_conflict = event.failure is Failure.CONFLICT
+    match state.sync.call:
+        case WriteRequest(is_cached=True) if is_conflict:
+            return _call(state, ReadNode())
+        case WriteKeep() if not is_conflict:
+            state, actions = keeps.record_failure(state, event)
+            return (_request(state, clocks) or _succeed(state, clocks)).after(*actions)
+        case WriteHeartbeat() if is_conflict:
+            # The Node stays closed until it has the heartbeat, so do not wait for the next regular sync.
+            return Step(with_urgent_sync(_rest(_paused(state, clocks, _PAUSE), clocks)))
+        case WriteHeartbeat():
+            problem = SetProblem("heartbeat", f"the heartbeat was not written: {event.message}", "warning")
+            return Step(_rest(state, clocks), (problem,))
+    # After a conflict, the answer to a user waits for the retry.
+    fresh_as_of = state.sync.fresh_as_of if is_conflict else state.sync.begun_at
+    state = evolve(
+        state,
+        known=evolve(state.known, name=event.name, error=event.message),
+        sync=evolve(state.sync, online_since=None, fresh_as_of=fresh_as_of),
+    )
+    return Step(_end(state, clocks, needs_retry=True), (SetProblem("node", event.message),))
+
+
+def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> Step:
+    """Forget the Node, and the matches for it."""
+    why = event.not_joined or f"there is no Node {event.name}; if it has another name, set --node-name"
+    is_deleted = state.known.is_deleted or not event.not_joined
+    state = evolve(
+        requests.without_handled(state),
+        known=KnownNode(name=event.name, absence=why, is_deleted=is_deleted),
+        sync=evolve(state.sync, fresh_as_of=state.sync.begun_at),
+    )
+    problem = SetProblem("node", why, "info" if event.not_joined else "error")
+    return Step(_end(state, clocks, needs_retry=False), (problem,))
+
+
+def _begin(state: AgentState, clocks: Clocks) -> Step:
+    sync = evolve(state.sync, begun_at=clocks.uptime, matches=state.requests.waiting, is_urgent=False)
+    state = evolve(state, sync=sync)
+    if state.known.problem or keeps.undelivered_end(state, clocks) is not None:
+        return _call(state, ReadNode())
+    # The Node was read a few seconds ago. If it has not changed since, the owner waits for only one call.
+    return _request(state, clocks, is_cached=True) or _call(state, ReadNode())
+
+
+def _call(state: AgentState, call: NodeCall) -> Step:
+    return Step(evolve(state, sync=evolve(state.sync, call=call)), (call,))
+
+
+def _request(state: AgentState, clocks: Clocks, *, is_cached: bool = False) -> Step | None:
+    """Return the step that writes the request; None if none is due."""
+    node = state.node
+    match = requests.due_request(state, clocks)
+    if node is None or match is None:
+        return None
+    state = evolve(state, requests=evolve(state.requests, sent=match))
+    return _call(state, WriteRequest(node, match, is_cached))
+
+
+def _succeed(state: AgentState, clocks: Clocks) -> Step:
+    """End a sync in which the Node has got its request, or needs none. Only the heartbeat follows."""
+    sync = state.sync
+    online_since = clocks.uptime if sync.online_since is None else sync.online_since
+    state = evolve(
+        state,
+        known=evolve(state.known, error=""),
+        sync=evolve(sync, online_since=online_since, fresh_as_of=sync.begun_at),
+    )
+    matches_wait = _awaits_kubelet(state, clocks, online_since)
+    if not matches_wait:
+        state = requests.without_handled(state)
+    state = _end(state, clocks, needs_retry=matches_wait or keeps.needs_retry(state))
+    problem = SetProblem("node", state.known.mismatch)
+    write = heartbeats.due_write(state, clocks)
+    if write is None:
+        return Step(state, (problem,))
+    state = evolve(state, heartbeats=evolve(state.heartbeats, tried=write.heartbeat))
+    return _call(state, write).after(problem)
+
+
+def _awaits_kubelet(state: AgentState, clocks: Clocks, online_since: float) -> bool:
+    host = state.settings.host
+    node = state.known.node
+    if host is None or node is None or not state.known.mismatch or not state.sync.matches:
+        return False
+    return awaits_kubelet(state.sync.matches[-1], node, host, clocks.uptime, online_since)
+
+
+def _end(state: AgentState, clocks: Clocks, *, needs_retry: bool) -> AgentState:
+    """Return the state after a sync. A failure is retried soon only if the owner waits for something."""
+    if state.sync.matches and state.requests.written_at < state.sync.begun_at:
+        is_idle = state.known.node is not None and state.known.node.is_idle
+        state = _paused(state, clocks, _IDLE_PAUSE if is_idle else _PAUSE)
+    owner_waits = bool(state.requests.waiting) or keeps.undelivered_end(state, clocks) is not None
+    failures = state.sync.failures + 1 if needs_retry and owner_waits else 0
+    return _rest(evolve(state, sync=evolve(state.sync, matches=(), failures=failures)), clocks)
+
+
+def _paused(state: AgentState, clocks: Clocks, seconds: float) -> AgentState:
+    not_before = max(state.sync.not_before, clocks.uptime + seconds)
+    return evolve(state, sync=evolve(state.sync, not_before=not_before))
+
+
+def _rest(state: AgentState, clocks: Clocks) -> AgentState:
+    """Return the state without a call in flight, and with the time of the next regular sync."""
+    if state.sync.failures:
+        delay = doubling_delay(state.sync.failures, _FIRST_RETRY, _LAST_RETRY)
+    elif clocks.uptime < state.heartbeats.expects_loan_until:
+        delay = _BEFORE_LOAN
+    else:
+        delay = _SYNC_INTERVAL
+    return evolve(state, sync=evolve(state.sync, call=None, due_at=clocks.uptime + delay))

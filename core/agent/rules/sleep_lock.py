@@ -1,0 +1,188 @@
+"""When the agent takes and ends its sleep lock, and when it makes up for a sleep (ADR/0066).
+
+Each lock ends without a controller and without a network: at a time, or when the owner asks for the host.
+"""
+
+from typing import Final
+
+from attrs import evolve
+
+from fivespot.core.agent.actions import (
+    Action,
+    Log,
+    ReadPower,
+    ReleaseLock,
+    SetProblem,
+    SleepCall,
+    Suspend,
+    TakeLock,
+)
+from fivespot.core.agent.events import LockAnswered, NodeRead, PowerRead, SuspendAnswered
+from fivespot.core.agent.owner import sleep
+from fivespot.core.agent.owner.power import Lid
+from fivespot.core.agent.owner.sleep import LOCK_REASONS, Sleep, lock_end
+from fivespot.core.agent.owner.waking import alarms_of, has_slept, was_woken
+from fivespot.core.agent.rules.keeps import node_with_keep
+from fivespot.core.agent.rules.watch import presence_now
+from fivespot.core.agent.state import AgentState, Clocks, Step
+from fivespot.core.instant import later
+from fivespot.core.protocol.duties import KEEP_AWAKE
+from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
+from fivespot.core.protocol.marks import LEASE
+
+_CHECK_INTERVAL: Final = 5.0
+"""Seconds between two checks of the battery, the lid and the lock."""
+_PART: Final = "sleep lock"
+
+
+def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
+    """Return what cluster and owner ask for. A request counts at once, also if it is not delivered."""
+    if state.requests.waiting:
+        return Sleep.ALLOWED
+    node = node_with_keep(state, clocks)
+    wanted = sleep.wanted_sleep(node, clocks.now, owner_there=bool(presence_now(state, clocks).signs))
+    # A wrong wall clock, here or on the controller, must not extend the lease.
+    if wanted is Sleep.BLOCKED and clocks.uptime - state.lock.lease_seen_at >= LEASE.total_seconds():
+        return Sleep.EXPIRED
+    # A closed Node gets no request, so only the agent knows of one during the wait for a loan.
+    by_hand_at = state.requests.by_hand_at
+    if wanted is Sleep.AWAITS_LOAN and by_hand_at is not None and by_hand_at >= alarms_of(node)[0]:
+        return Sleep.ALLOWED
+    return wanted
+
+
+def plan(state: AgentState, clocks: Clocks) -> Step:
+    """Check the lock when something else is wanted, and regularly while the Node has a use for it."""
+    lock = state.lock
+    if lock.call is not None or state.settings.once:
+        return Step(state)
+    if not _is_in_use(state):
+        return Step(state if lock.checked_at is None else evolve(state, lock=evolve(lock, checked_at=None)))
+    wanted = wanted_sleep(state, clocks)
+    if wanted is lock.wanted and clocks.uptime < lock.due_at:
+        return Step(state)
+    return _check(state, wanted, clocks)
+
+
+def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> Step:
+    """Record when the controller has renewed the lease."""
+    node = event.node
+    lease = None if node.awake_until is None else later(node.awake_until, node.skew)
+    if lease == state.lock.lease:
+        return Step(state)
+    return Step(evolve(state, lock=evolve(state.lock, lease=lease, lease_seen_at=clocks.uptime)))
+
+
+def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> Step:
+    """Take the lock if lid and battery allow it. Otherwise end it, and make up for a prevented sleep."""
+    wanted = wanted_sleep(state, clocks)
+    needed = sleep.needed_sleep(event.lid, on_battery=event.on_battery)
+    lock = state.lock
+    owed_since = sleep.owed_since(lock.owed_since, needed, clocks.now, kept_awake=lock.kept_awake)
+    state = evolve(state, lock=evolve(lock, call=None, wanted=wanted))
+    if wanted not in LOCK_REASONS:
+        state, actions = _enter(state, wanted)
+    elif needed is not None:
+        state, actions = _enter(state, needed)
+    elif wanted is lock.state and event.lock_is_held:
+        actions = ()
+    else:
+        state, actions = _call(state, TakeLock(LOCK_REASONS[wanted]))
+    if owed_since is None:
+        return _owes_nothing(state).after(*actions)
+    state = evolve(state, lock=evolve(state.lock, owed_since=owed_since))
+    return _make_up(state, event, clocks).after(*actions)
+
+
+def on_lock_answered(state: AgentState, event: LockAnswered, _clocks: Clocks) -> Step:
+    """Record the lock, or its refusal. The next check tries again."""
+    state = evolve(state, lock=evolve(state.lock, call=None))
+    if not event.problem:
+        return _enter(state, state.lock.wanted)
+    return Step(
+        evolve(state, lock=evolve(state.lock, state=Sleep.REFUSED)), (SetProblem(_PART, event.problem),)
+    )
+
+
+def on_suspend_answered(state: AgentState, event: SuspendAnswered, _clocks: Clocks) -> Step:
+    """Record the suspend, or its refusal. The next check tries again."""
+    why = state.lock.call.why if isinstance(state.lock.call, Suspend) else ""
+    state = evolve(state, lock=evolve(state.lock, call=None))
+    if event.problem:
+        return Step(state, (_stays_awake(why, event.problem),))
+    return _owes_nothing(state).after(
+        Log("info", f"suspending the host: {why}, and 5-Spot has kept it awake")
+    )
+
+
+def is_pending(state: AgentState) -> bool:
+    """Whether a loan asks for the lock, and logind has yet to answer."""
+    return lock_end(state.node) is not None and state.lock.state is Sleep.ALLOWED
+
+
+def heartbeat_part(state: AgentState) -> Heartbeat:
+    """Return what a heartbeat says about `keepAwake`."""
+    if lock_end(state.node) is None:
+        return Heartbeat()
+    return of_duty(KEEP_AWAKE, works=state.lock.state is not Sleep.REFUSED)
+
+
+def _is_in_use(state: AgentState) -> bool:
+    node = state.node
+    is_asked = node is not None and (node.wake_at is not None or lock_end(node) is not None)
+    return is_asked or state.lock.state is not Sleep.ALLOWED or state.lock.owed_since is not None
+
+
+def _check(state: AgentState, wanted: Sleep, clocks: Clocks) -> Step:
+    checked_at = state.lock.checked_at
+    kept_awake = state.lock.state in LOCK_REASONS
+    actions: tuple[Action, ...] = ()
+    if checked_at is not None and has_slept(checked_at, clocks.now):
+        state, actions = _owes_nothing(state)
+        kept_awake = was_woken(node_with_keep(state, clocks), checked_at, clocks.now)
+    due_at = clocks.uptime + _CHECK_INTERVAL
+    lock = evolve(state.lock, wanted=wanted, checked_at=clocks.now, due_at=due_at, kept_awake=kept_awake)
+    state = evolve(state, lock=lock)
+    if wanted not in LOCK_REASONS:
+        state, actions = _enter(state, wanted).after(*actions)
+    owes_sleep = lock.owed_since is not None
+    # By day, neither logind nor the battery is read.
+    if wanted in LOCK_REASONS or kept_awake or owes_sleep:
+        return _call(state, ReadPower(with_sessions=owes_sleep)).after(*actions)
+    return Step(state, actions)
+
+
+def _call(state: AgentState, call: SleepCall) -> Step:
+    return Step(evolve(state, lock=evolve(state.lock, call=call)), (call,))
+
+
+def _enter(state: AgentState, new: Sleep) -> Step:
+    """Record and log a new state. If it has no lock, end the lock."""
+    old = state.lock.state
+    if new is old:
+        return Step(state)
+    release = (ReleaseLock(),) if old in LOCK_REASONS and new not in LOCK_REASONS else ()
+    log = Log("info", f"{_PART}: {new.name.lower().replace('_', ' ')}")
+    return Step(evolve(state, lock=evolve(state.lock, state=new)), (*release, SetProblem(_PART, ""), log))
+
+
+def _make_up(state: AgentState, power: PowerRead, clocks: Clocks) -> Step:
+    """Suspend a host to which the agent owes a sleep, if it is time, and if that is up to the agent."""
+    if not sleep.is_due(state.lock.owed_since, power.lid, clocks.now):
+        return Step(state)
+    why = "it runs on battery" if power.lid is Lid.OPEN else "its lid is closed"
+    if power.problem:
+        return Step(state, (_stays_awake(why, power.problem),))
+    if sleep.has_to_suspend(power.lid, power.sessions):
+        return _call(state, Suspend(why))
+    return _owes_nothing(state)
+
+
+def _owes_nothing(state: AgentState) -> Step:
+    if state.lock.owed_since is None:
+        return Step(state)
+    return Step(evolve(state, lock=evolve(state.lock, owed_since=None)), (SetProblem("suspend", ""),))
+
+
+def _stays_awake(why: str, problem: str) -> SetProblem:
+    return SetProblem("suspend", f"the host stays awake although {why}: {problem}", "warning")

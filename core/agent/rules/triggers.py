@@ -1,0 +1,75 @@
+"""What each trigger shows of the owner. CONTRIBUTING.md has the steps for a new one."""
+
+from collections.abc import Callable, Mapping
+from typing import Final, NamedTuple
+
+from fivespot.core.agent.owner.load import BUSY, WINDOW, load_text
+from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.sessions import UNLOCKED
+from fivespot.core.agent.state import AgentState
+from fivespot.core.protocol.duties import LOAD, UNLOCK, Trigger
+
+
+class TriggerState(NamedTuple):
+    """The state of a trigger that the list or the Node asks for.
+
+    Attributes:
+        problem: why it would not be noticed; empty if it would. None while it starts.
+        sign: why the owner does not count as away; None if the owner does.
+        lasting_reason: the reason of a request, if the present state counts like a running program.
+        detail: a sentence on its present value, for `5spot-agent status`.
+    """
+
+    problem: str | None
+    sign: Sign | None = Sign.UNKNOWN
+    lasting_reason: str = ""
+    detail: str = ""
+
+
+def needs_sessions(state: AgentState) -> bool:
+    """Whether the agent has to follow the sessions of logind."""
+    return UNLOCK in state.scans.config.triggers
+
+
+def load_limit(state: AgentState) -> float | None:
+    """Return the Node's limit for `onLoad`, which applies to any list; None if the load need not be read."""
+    node = state.node
+    return None if node is None else node.load_limit
+
+
+def _unlock(state: AgentState) -> TriggerState | None:
+    if not needs_sessions(state):
+        return None
+    desktop = state.watch.desktop
+    if desktop.problem != "":
+        return TriggerState(desktop.problem)
+    node = state.node
+    is_in_use = desktop.sign not in {None, Sign.UNKNOWN}
+    # Without `awayFor`, a loan may begin under an unlocked desktop. Only the next unlock ends that loan.
+    counts = node is not None and (node.closed or node.away_for is not None)
+    return TriggerState("", desktop.sign, UNLOCKED if is_in_use and counts else "")
+
+
+def _load(state: AgentState) -> TriggerState | None:
+    limit = load_limit(state)
+    if limit is None:
+        if LOAD not in state.scans.config.triggers:
+            return None
+        if state.node is None:
+            return TriggerState(None)
+        # A heartbeat must not confirm a limit that has not arrived.
+        return TriggerState("its Node has no limit; set spec.reclaim.onLoad", sign=None)
+    if state.watch.load_problem != "":
+        return TriggerState(state.watch.load_problem)
+    usage = state.watch.usage
+    sign = usage.sign(limit)
+    detail = f"The load of your programs is {load_text(usage.cores, WINDOW, limit)}."
+    return TriggerState("", sign, BUSY if sign is Sign.LOAD else "", detail)
+
+
+_RULES: Final[Mapping[Trigger, Callable[[AgentState], TriggerState | None]]] = {UNLOCK: _unlock, LOAD: _load}
+
+
+def trigger_states(state: AgentState) -> dict[Trigger, TriggerState]:
+    """Return the state of each trigger that is on."""
+    return {trigger: found for trigger, rule in _RULES.items() if (found := rule(state)) is not None}

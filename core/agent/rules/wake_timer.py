@@ -1,0 +1,73 @@
+"""Keeps the timer of `spec.reclaim.wakeUp` at the next alarm. Other hosts never call systemd (ADR/0066)."""
+
+from datetime import datetime, timedelta
+from typing import Final
+
+from attrs import evolve
+
+from fivespot.core.agent.actions import Log, SetProblem, SetTimer
+from fivespot.core.agent.events import TimerAnswered
+from fivespot.core.agent.owner.waking import next_alarm
+from fivespot.core.agent.rules.keeps import node_with_keep
+from fivespot.core.agent.state import AgentState, Clocks, Step, WakeTimer
+from fivespot.core.protocol.duties import WAKE_UP
+from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
+from fivespot.core.retry import doubling_delay
+
+_FIRST_RETRY: Final = 10.0
+_LAST_RETRY: Final = 3600.0
+"""Seconds. Retries become rare: without a hardware clock each one fails, and systemd logs it."""
+_SAME: Final = timedelta(seconds=5)
+"""If the host's clock is wrong, each read of the Node gives a slightly different time."""
+_PART: Final = "wake-up timer"
+
+
+def plan(state: AgentState, clocks: Clocks) -> Step:
+    """Set, move or remove the timer. The first call is always made: an earlier agent may have left one."""
+    timer = state.timer
+    if state.settings.once or (timer is None and not _is_asked(state)):
+        return Step(state)
+    at = next_alarm(node_with_keep(state, clocks), clocks.now)
+    if timer is None:
+        timer = WakeTimer(at=at)
+    elif timer.in_flight or (_is_same(at, timer.at) and clocks.uptime < timer.retry_at):
+        return Step(state)
+    return Step(evolve(state, timer=evolve(timer, at=at, in_flight=True)), (SetTimer(at),))
+
+
+def on_timer_answered(state: AgentState, event: TimerAnswered, clocks: Clocks) -> Step:
+    """Record the timer, or when to try again."""
+    timer = state.timer or WakeTimer(at=None)
+    problem = SetProblem(_PART, event.problem, "warning")
+    if not event.problem:
+        shown = "none" if timer.at is None else f"{timer.at:%Y-%m-%d %H:%M:%S} UTC"
+        return Step(evolve(state, timer=WakeTimer(at=timer.at)), (Log("info", f"{_PART}: {shown}"), problem))
+    failures = timer.failures + 1
+    retry_at = clocks.uptime + doubling_delay(failures, _FIRST_RETRY, _LAST_RETRY)
+    timer = WakeTimer(at=timer.at, problem=event.problem, failures=failures, retry_at=retry_at)
+    return Step(evolve(state, timer=timer), (problem,))
+
+
+def confirmed_alarm(state: AgentState) -> datetime | None:
+    """Return the time of the timer that systemd is known to have; None without one."""
+    timer = state.timer
+    return None if timer is None or timer.in_flight or timer.problem else timer.at
+
+
+def timer_problem(state: AgentState) -> str:
+    """Return why the last timer was not set; empty if it was."""
+    return "" if state.timer is None else state.timer.problem
+
+
+def heartbeat_part(state: AgentState) -> Heartbeat:
+    """Return what a heartbeat says about `wakeUp`. It waits for no call: no loan depends on the timer."""
+    return of_duty(WAKE_UP, works=not timer_problem(state)) if _is_asked(state) else Heartbeat()
+
+
+def _is_asked(state: AgentState) -> bool:
+    node = state.node
+    return node is not None and node.wake_at is not None
+
+
+def _is_same(one: datetime | None, other: datetime | None) -> bool:
+    return abs(one - other) <= _SAME if one and other else one == other

@@ -1,0 +1,88 @@
+"""Whether the owner is there. An agent that may have missed the owner never counts the owner as away."""
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from attrs import evolve
+
+from fivespot.core.agent.actions import Action, Log, SetProblem
+from fivespot.core.agent.events import HostChecked
+from fivespot.core.agent.owner.load import Usage
+from fivespot.core.agent.owner.presence import Presence, Sign
+from fivespot.core.agent.rules.triggers import TriggerState, needs_sessions, trigger_states
+from fivespot.core.agent.state import AgentState, Clocks, Step, Watch
+from fivespot.core.protocol.duties import LOAD, Trigger
+
+_HANGS_AFTER: Final = 10.0
+"""Seconds for which a read of the host may take. One on a dead network mount never ends."""
+
+
+def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> Step:
+    """Take the readings, and continue or restart the count of the absence."""
+    before = state.watch
+    state = evolve(state, watch=_with_readings(state, event, clocks))
+    triggers = trigger_states(state)
+    signs = {it.sign for it in triggers.values() if it.sign is not None}
+    if event.program_runs:
+        signs.add(Sign.PROGRAM)
+    if why_blind(state) or hangs(state, clocks) or not state.scans.config.armed:
+        signs.add(Sign.UNKNOWN)
+    presence = state.watch.presence.after_check(clocks.uptime, signs)
+    problems = tuple(_problems(state, triggers))
+    actions: list[Action] = [SetProblem(*it) for it in problems if it not in before.problems]
+    if needs_sessions(state) and event.desktop.problem == "" and before.desktop.problem != "":
+        actions.insert(0, Log("info", "watching logind for an unlock or a login"))
+    return Step(
+        evolve(state, watch=evolve(state.watch, presence=presence, problems=problems)), tuple(actions)
+    )
+
+
+def presence_now(state: AgentState, clocks: Clocks) -> Presence:
+    """Return what the agent knows of its owner. A watcher that hangs cannot report that itself."""
+    presence = state.watch.presence
+    return presence.interrupted() if hangs(state, clocks) else presence
+
+
+def restart_absence(state: AgentState) -> AgentState:
+    """Return the state after a sign of the owner, or a gap, that the next check may not find."""
+    return evolve(state, watch=evolve(state.watch, presence=state.watch.presence.interrupted()))
+
+
+def why_blind(state: AgentState) -> str:
+    """Return why a listed program may run unnoticed although the watcher works; empty if none can."""
+    return state.scans.hidden or state.watch.unread_arguments
+
+
+def stalled_for(state: AgentState, clocks: Clocks) -> float:
+    """Return the seconds for which the watcher has made no progress. A suspend does not count."""
+    return clocks.awake - state.watch.progress_at
+
+
+def hangs(state: AgentState, clocks: Clocks) -> bool:
+    """Whether a read of the host hangs."""
+    return stalled_for(state, clocks) > _HANGS_AFTER
+
+
+def _with_readings(state: AgentState, event: HostChecked, clocks: Clocks) -> Watch:
+    if event.processor_times is None:
+        usage = Usage()
+        load_problem = event.load_problem or None
+    else:
+        usage = state.watch.usage.after(clocks.uptime, event.processor_times)
+        load_problem = ""
+    return Watch(
+        presence=presence_now(state, clocks),
+        desktop=event.desktop,
+        usage=usage,
+        load_problem=load_problem,
+        unread_arguments=event.unread_arguments,
+        progress_at=min(clocks.awake, event.reading_since),
+    )
+
+
+def _problems(state: AgentState, triggers: Mapping[Trigger, TriggerState]) -> Iterator[tuple[str, str]]:
+    """Yield the parts of /readyz with their problems. A trigger that is off has none."""
+    if (problem := state.watch.desktop.problem) is not None:
+        yield "logind", problem if needs_sessions(state) else ""
+    yield "load", (triggers[LOAD].problem or "") if LOAD in triggers else ""
+    yield "arguments", state.watch.unread_arguments

@@ -1,0 +1,322 @@
+"""Everything that the running agent knows. Each part belongs to one module of `rules/`.
+
+A time of the type float is a `Clocks.uptime`, unless its description says otherwise.
+"""
+
+import math
+from datetime import datetime
+from typing import NamedTuple
+
+import attrs
+
+from fivespot.core.agent.actions import Action, NodeCall, SleepCall
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.events import Desktop
+from fivespot.core.agent.node import HostIdentity, NodeState
+from fivespot.core.agent.owner.delivery import Match
+from fivespot.core.agent.owner.keeping import Keep
+from fivespot.core.agent.owner.load import Usage
+from fivespot.core.agent.owner.presence import Presence
+from fivespot.core.agent.owner.sleep import Sleep
+from fivespot.core.protocol.heartbeat import Heartbeat
+
+
+class Clocks(NamedTuple):
+    """One instant on the three clocks of the host.
+
+    Attributes:
+        now: the wall clock. It may be wrong, and may be set.
+        uptime: seconds since the boot, including those of a suspend.
+        awake: seconds since the boot, without those of a suspend.
+    """
+
+    now: datetime
+    uptime: float
+    awake: float
+
+
+@attrs.frozen(kw_only=True)
+class Settings:
+    """The options of `5spot-agent run` that rules depend on.
+
+    Attributes:
+        host: the identity that the Node has to match; None compares nothing.
+        list_file: the path of the list; None if the agent takes the list from its Node.
+        dry_run: whether the agent has no cluster.
+        once: whether it ends after one scan. Then it writes no heartbeat, and sets no lock or timer.
+        while_exists: the file without which the agent removes itself; empty for none.
+        while_labelled: whether it removes itself without the label on its Node.
+    """
+
+    host: HostIdentity | None = None
+    list_file: str | None = None
+    dry_run: bool = False
+    once: bool = False
+    while_exists: str = ""
+    while_labelled: bool = False
+
+
+@attrs.frozen(kw_only=True)
+class KnownNode:
+    """What the API server has last said about the Node (`rules/node_sync.py`).
+
+    Attributes:
+        node: None if there is none, or if it has not been read.
+        mismatch: why it is not the Node of this host; empty if it is.
+        absence: why there is no Node; empty if there is one, or if that is unknown.
+        is_deleted: whether the cluster itself has said that there is none.
+        error: why the last sync has failed; empty if it has not.
+    """
+
+    name: str
+    node: NodeState | None = None
+    mismatch: str = ""
+    absence: str = ""
+    is_deleted: bool = False
+    error: str = ""
+
+    @property
+    def problem(self) -> str:
+        """Why the agent cannot rely on `node`; empty if it can."""
+        return self.error or self.mismatch
+
+
+@attrs.frozen(kw_only=True)
+class Sync:
+    """The calls of the API server (`rules/node_sync.py`).
+
+    Attributes:
+        call: the one in flight.
+        begun_at: when the present sync began.
+        matches: those that waited then.
+        fresh_as_of: when the last finished sync began.
+        is_urgent: whether something has happened since `begun_at` that needs another sync.
+        due_at: when the next sync begins without such a cause.
+        not_before: the end of a pause that also delays an urgent sync.
+        failures: the failed syncs in a row that had something to deliver.
+        online_since: the end of the first sync after the last failure.
+        tick_at: the time of the last `ScheduleTick`.
+    """
+
+    call: NodeCall | None = None
+    begun_at: float = 0.0
+    matches: tuple[Match, ...] = ()
+    fresh_as_of: float = -math.inf
+    is_urgent: bool = False
+    due_at: float = 0.0
+    not_before: float = 0.0
+    failures: int = 0
+    online_since: float | None = None
+    tick_at: float = 0.0
+
+
+@attrs.frozen(kw_only=True)
+class Requests:
+    """The owner's requests for the host (`rules/requests.py`).
+
+    Attributes:
+        waiting: the first and the latest match that no sync has handled. The first may precede the loan.
+        sent: the match of a write whose result is unknown.
+        shown: the cause of the request on the Node, else the last match.
+        written_at: when the agent has last seen a request of its own arrive.
+        by_hand_at: when a user has last run `request` without an end.
+    """
+
+    waiting: tuple[Match, ...] = ()
+    sent: Match | None = None
+    shown: Match | None = None
+    written_at: float = -math.inf
+    by_hand_at: datetime | None = None
+
+
+@attrs.frozen(kw_only=True)
+class Keeping:
+    """The owner's `request --until` (`rules/keeps.py`).
+
+    Attributes:
+        keep: the last request until a Node has it, and from then on the Node's.
+        has_plain_node: whether the host is known to stay in its cluster.
+        overruled_by: the uid of the user whose later end has outlasted the last request.
+        has_failed: whether the last write has failed.
+        refusals: how many writes in a row were refused.
+    """
+
+    keep: Keep | None = None
+    has_plain_node: bool = False
+    overruled_by: int | None = None
+    has_failed: bool = False
+    refusals: int = 0
+
+
+@attrs.frozen(kw_only=True)
+class Scans:
+    """The list, and how far the running processes were compared with it (`rules/scans.py`).
+
+    Attributes:
+        config: the list in force.
+        node_text: the last text of the Node's list, also if it was refused.
+        list_is_new: whether no whole scan has begun with `config`.
+        loan_id: that of the last whole scan; None if the agent has been disarmed since.
+        result: the last scan's part of a heartbeat; None if no scan counts.
+        finished_at: when that scan has ended.
+        due_at: when the next regular scan begins.
+        hidden: why the last scan could not see all processes; empty if it could.
+    """
+
+    config: AgentConfig = AgentConfig()
+    node_text: str = ""
+    list_is_new: bool = True
+    loan_id: str | None = None
+    result: Heartbeat | None = None
+    finished_at: float = 0.0
+    due_at: float = 0.0
+    hidden: str = ""
+
+
+@attrs.frozen(kw_only=True)
+class Watch:
+    """What the last check of the host has found (`rules/watch.py`).
+
+    Attributes:
+        usage: the processor time of the owner's programs.
+        load_problem: why that was not measured; empty if it was. None if the agent has not tried.
+        unread_arguments: as in `HostChecked`.
+        progress_at: the `Clocks.awake` until which every read of the host has ended.
+        problems: the parts of /readyz that the check has reported, with their texts.
+    """
+
+    presence: Presence = Presence()
+    desktop: Desktop = Desktop()
+    usage: Usage = attrs.Factory(Usage)
+    load_problem: str | None = None
+    unread_arguments: str = ""
+    progress_at: float = 0.0
+    problems: tuple[tuple[str, str], ...] = ()
+
+
+@attrs.frozen(kw_only=True)
+class Heartbeats:
+    """The heartbeats (`rules/heartbeats.py`).
+
+    Attributes:
+        shortage: the words of `owner-first`.
+        tried: the last one that the agent has tried to write since the last scan.
+        renew_at: when an unchanged one is written again.
+        expects_loan_until: until then, the answer that the owner is away will probably begin a loan.
+    """
+
+    shortage: str = ""
+    tried: Heartbeat | None = None
+    renew_at: float = 0.0
+    expects_loan_until: float = 0.0
+
+
+@attrs.frozen(kw_only=True)
+class SleepLock:
+    """The sleep lock (`rules/sleep_lock.py`).
+
+    Attributes:
+        state: what logind has confirmed.
+        wanted: what cluster and owner asked for at the last check, regardless of lid and battery.
+        call: the one in flight.
+        checked_at: the time of the last check; None while no checks are needed.
+        due_at: when the next check begins.
+        kept_awake: whether the agent's lock or timer has kept the host awake until that check.
+        owed_since: since when the agent owes the host a sleep.
+        lease: the Node's `awake-until`, by the cluster's clock.
+        lease_seen_at: when the agent has first seen that value.
+    """
+
+    state: Sleep = Sleep.ALLOWED
+    wanted: Sleep = Sleep.ALLOWED
+    call: SleepCall | None = None
+    checked_at: datetime | None = None
+    due_at: float = 0.0
+    kept_awake: bool = False
+    owed_since: datetime | None = None
+    lease: datetime | None = None
+    lease_seen_at: float = 0.0
+
+
+@attrs.frozen(kw_only=True)
+class WakeTimer:
+    """The timer of `wakeUp` (`rules/wake_timer.py`).
+
+    Attributes:
+        at: the time in the last `SetTimer`.
+        in_flight: whether that has had no answer yet.
+        problem: why it has failed; empty if it has not.
+        failures: the failures in a row.
+        retry_at: when to try again after a failure.
+    """
+
+    at: datetime | None
+    in_flight: bool = False
+    problem: str = ""
+    failures: int = 0
+    retry_at: float = math.inf
+
+
+@attrs.frozen(kw_only=True)
+class Lifetime:
+    """Whether the agent is still wanted on its host (`rules/lifetime.py`).
+
+    Attributes:
+        file_missing_since: the `Clocks.awake` from which the file of `--while-exists` has been missing.
+        node_was_deleted: whether the Node was deleted, and has not had the agent's label since.
+        awaited_pid: the process of Kubernetes for whose end the agent waits; 0 for none.
+        search_at: when to search for such a process again; never while a search is in flight.
+        hang_seen_at: the `Clocks.awake` at which the agent has noticed that it hangs.
+        has_ended: whether `Exit` was returned.
+    """
+
+    file_missing_since: float | None = None
+    node_was_deleted: bool = False
+    awaited_pid: int = 0
+    search_at: float = 0.0
+    hang_seen_at: float | None = None
+    has_ended: bool = False
+
+
+@attrs.frozen(kw_only=True)
+class AgentState:
+    """The whole state. `timer` is None until a Node has asked for one."""
+
+    settings: Settings
+    known: KnownNode
+    sync: Sync = Sync()
+    requests: Requests = Requests()
+    keeping: Keeping = Keeping()
+    scans: Scans = Scans()
+    watch: Watch = attrs.Factory(Watch)
+    heartbeats: Heartbeats = Heartbeats()
+    lock: SleepLock = SleepLock()
+    timer: WakeTimer | None = None
+    lifetime: Lifetime = Lifetime()
+
+    @property
+    def node(self) -> NodeState | None:
+        """The Node of this host at its last read; None if there was none, or if it is another host's."""
+        return None if self.known.mismatch else self.known.node
+
+    @property
+    def is_armed(self) -> bool:
+        """Whether, by the last read, pods may run that a new request would end."""
+        node = self.node
+        return node is not None and not node.requested and not node.is_idle
+
+
+class Step(NamedTuple):
+    """The next state, and what the agent has to do."""
+
+    state: AgentState
+    actions: tuple[Action, ...] = ()
+
+    def after(self, *earlier: Action) -> "Step":
+        """Return this step with other actions before its own."""
+        return Step(self.state, (*earlier, *self.actions))
+
+
+def with_urgent_sync(state: AgentState) -> AgentState:
+    """Return the state in which the next sync begins as soon as it may."""
+    return attrs.evolve(state, sync=attrs.evolve(state.sync, is_urgent=True))

@@ -1,0 +1,81 @@
+"""The agent's state as its owner sees it. `owner/status.py` and `owner/by_hand.py` have the words."""
+
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.core.agent.owner.status import Loan, status_lines
+from fivespot.core.agent.rules import keeps, wake_timer, watch
+from fivespot.core.agent.rules.scans import list_source
+from fivespot.core.agent.rules.triggers import trigger_states
+from fivespot.core.agent.state import AgentState, Clocks
+
+_JUST_NOW: Final = 3.0
+"""Seconds before a question in which a request counts as that of the user who asks."""
+
+
+def is_fresh(state: AgentState, asked_at: float) -> bool:
+    """Whether a sync has ended that began at this uptime or later."""
+    return state.sync.fresh_as_of >= asked_at
+
+
+def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernetes: bool = False) -> Loan:
+    """Return what the agent knows about the loan.
+
+    Args:
+        state: of the agent.
+        clocks: the present.
+        asked_at: the uptime of the user's question. What the agent has read before may be wrong by now.
+        runs_kubernetes: whether a kubelet or a pod runs although the agent has no Node.
+    """
+    known = state.known
+    keep = state.keeping.keep
+    presence = watch.presence_now(state, clocks)
+    return Loan(
+        name=known.name,
+        at=clocks.now,
+        node=known.node,
+        problem=known.problem or ("" if is_fresh(state, asked_at) else "the cluster does not answer"),
+        match=state.requests.shown,
+        undelivered=bool(state.requests.waiting),
+        just_requested=asked_at - state.requests.written_at < _JUST_NOW,
+        waiting_until=_waiting_until(state, clocks),
+        was_delivered=keep is not None and bool(keep.node_uid),
+        refused=state.keeping.refusals > 0,
+        absence=known.absence,
+        runs_kubernetes=runs_kubernetes,
+        signs=presence.signs,
+        away=presence.absence(clocks.uptime),
+        sleep=state.lock.state,
+        alarm=wake_timer.confirmed_alarm(state),
+        alarm_problem=wake_timer.timer_problem(state),
+    )
+
+
+def status_of(state: AgentState, clocks: Clocks, loan: Loan) -> list[str]:
+    """Return the lines of `5spot-agent status`."""
+    triggers = trigger_states(state)
+    failures = {
+        trigger: f"{trigger.word} has not answered yet" if found.problem is None else found.problem
+        for trigger, found in triggers.items()
+    }
+    lines = status_lines(
+        loan,
+        attrs.evolve(state.scans.config, triggers=tuple(triggers)),
+        hangs=watch.hangs(state, clocks),
+        why_blind=watch.why_blind(state),
+        failures=failures,
+        source=list_source(state),
+        details=[it.detail for it in triggers.values() if it.detail],
+    )
+    return list(lines)
+
+
+def _waiting_until(state: AgentState, clocks: Clocks) -> datetime | None:
+    node = state.known.node
+    # A Node that has registered again gets the keep only after its machine has claimed it.
+    is_unclaimed = node is not None and not node.is_plain and node.kept_until is None
+    if state.known.absence or is_unclaimed:
+        return keeps.own_end(state, clocks)
+    return keeps.undelivered_end(state, clocks)

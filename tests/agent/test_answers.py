@@ -1,0 +1,101 @@
+"""Each question on the agent's socket, from the caller to the Node and back."""
+
+from pathlib import Path
+
+from fivespot.core.instant import format_instant
+from fivespot.core.names import KEPT_UNTIL, RECLAIM_REASON
+from fivespot.core.protocol.request import KEEP_REASON
+from tests.agent.nodes import NO_NODE, Scene, run
+from tests.agent.stepped import STEAM
+from tests.agent.test_away import MORNING
+from tests.agent.test_closed_node import close, lend
+from tests.support.faultyapi.faults import Answer
+from tests.support.logind_replay import Logind
+
+KEEP = f"keep {MORNING.timestamp():.0f}"
+
+
+async def says(scene: Scene, question: str, text: str, *ids: int) -> bool:
+    """Check that the answer has this text, and return whether the command has succeeded."""
+    ok, said = await scene.ask(question, *ids)
+    assert text in said
+    return ok
+
+
+def test_status_reads_the_node_anew(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene)
+        assert await says(scene, "status", "This machine is not lent", 7)
+        lend(scene)
+        assert await says(scene, "status", "This machine is lent", 7)
+        scene.api.faults.add(Answer(503), times=None)
+        assert await says(scene, "status", "probably lent", 7)
+        assert not await says(scene, "request", "has not reached the cluster")
+
+    run(story, tmp_path)
+
+
+def test_only_allowed_users_request_the_host(tmp_path: Path, logind: Logind) -> None:
+    async def story(scene: Scene) -> None:
+        logind.log_in("desk")
+        lend(scene, 3600)
+        for question in ("request", KEEP, "cancel"):
+            assert not await says(scene, question, "Only root and members", 7)
+        assert not await says(scene, "keep 99999999999", "more than a week")
+        assert not await says(scene, "keep", "does not know this command")
+        assert scene.patches() == 0
+        for ids in ((0,), (logind.uid,), (7, 5200)):
+            lend(scene, 3600)
+            assert await says(scene, "request", "The cluster has your request", *ids)
+            assert scene.annotations()[RECLAIM_REASON] == f"owner-request: uid {ids[0]}"
+
+    run(story, tmp_path, listed=f'{STEAM}request_group = "5200"')
+
+
+def test_keep_is_shortened_only_by_its_author_or_root(tmp_path: Path, logind: Logind) -> None:
+    async def story(scene: Scene) -> None:
+        logind.log_in("desk")
+        lend(scene, 3600)
+        assert await says(scene, KEEP, "You keep it until", logind.uid)
+        logind.uid += 1
+        for question in ("cancel", f"keep {MORNING.timestamp() - 60:.0f}"):
+            assert not await says(scene, question, "Only that user", logind.uid)
+        assert scene.annotations()[KEPT_UNTIL] == format_instant(MORNING)
+        assert scene.annotations()[RECLAIM_REASON] == KEEP_REASON
+        assert await says(scene, "cancel", "You no longer keep")
+        assert KEPT_UNTIL not in scene.annotations()
+        lend(scene, 3600)
+        assert await says(scene, "cancel", "no effect")
+        assert RECLAIM_REASON not in scene.annotations()
+
+    run(story, tmp_path)
+
+
+def test_host_without_a_node_is_kept_only_if_it_was(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene)
+        missing = scene.api.faults.add(NO_NODE, times=None)
+        assert not await says(scene, KEEP, "--until has no effect")
+        missing.remove()
+        await scene.sync()
+        assert KEPT_UNTIL not in scene.annotations()
+        await scene.ask(KEEP)
+        scene.api.faults.add(NO_NODE, times=None)
+        assert not await says(scene, KEEP, "The agent keeps trying")
+        scene.stepped.start_program(7, b"kubelet")
+        assert await says(scene, "status", "probably lent: Kubernetes runs")
+
+    run(story, tmp_path)
+
+
+def test_node_that_registers_again_hides_no_keep(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene)
+        await scene.ask(KEEP)
+        scene.stored()["spec"].clear()
+        scene.change(uid="new", labels={}, annotations={})
+        scene.restart()
+        for text in ("Your request to keep it until", "does not manage this machine"):
+            assert await says(scene, "status", text)
+
+    run(story, tmp_path)

@@ -1,0 +1,80 @@
+"""The threads between the decision and the host: queues, ticks, and the wait for a sync."""
+
+import subprocess
+import sys
+import threading
+from contextlib import suppress
+from pathlib import Path
+from queue import SimpleQueue
+
+from fivespot.agent.daemon.effects.action_queue import ActionQueue
+from fivespot.agent.daemon.monitors.clock import send_ticks
+from fivespot.agent.daemon.store import Store
+from fivespot.core.agent.actions import ReadNode, ScheduleTick
+from fivespot.core.agent.events import NodeRead, StatusAsked, Tick
+from fivespot.core.agent.view import loan_of
+from tests.agent.stepped import SteppedAgent
+from tests.core.agent.owner.test_presence import CLOSED
+from tests.support.gobuild.programs import skip_or_fail
+
+
+def test_flush_waits_for_all_results_in_their_order() -> None:
+    results = []
+    disk = threading.Event()
+    queue = ActionQueue("test", lambda it: disk.wait() and it, results.append)
+    for action in (1, None, 2):
+        queue.put(action)
+    queue.flush(0)
+    threading.Timer(0.01, disk.set).start()
+    queue.flush(240)
+    assert results == [1, 2]
+
+
+def test_tick_comes_at_the_scheduled_time(tmp_path: Path) -> None:
+    def enqueue(action) -> None:
+        if action == ReadNode():
+            raise InterruptedError
+
+    def clocks():
+        agent.clock.advance(1)
+        scheduled.put(ScheduleTick(due_at))
+        return agent.clock()
+
+    agent = SteppedAgent(tmp_path)
+    agent.reads(CLOSED)
+    due_at = agent.state.sync.tick_at
+    scheduled = SimpleQueue()
+    agent.clock.advance(5)
+    with suppress(InterruptedError):
+        send_ticks(Store(agent.state, enqueue, clocks), scheduled)
+    assert due_at <= agent.clock.uptime < due_at + 3
+
+
+def test_user_waits_for_a_read_after_the_question(tmp_path: Path) -> None:
+    agent = SteppedAgent(tmp_path)
+    store = agent.daemon.store
+    store.send(Tick())
+    asked_at = agent.clock().uptime
+    store.send(StatusAsked())
+    store.send(NodeRead("desk-7", CLOSED))
+    assert loan_of(store.state, agent.clock(), asked_at).problem == "the cluster does not answer"
+    threading.Timer(0.01, store.send, [NodeRead("desk-7", CLOSED)]).start()
+    store.await_sync(asked_at, threading.TIMEOUT_MAX)
+    assert loan_of(store.state, agent.clock(), asked_at).problem == ""
+
+
+def test_only_the_uptime_counts_a_suspend() -> None:
+    """A time namespace moves the clock as a suspend does."""
+    inside = ["unshare", "--user", "--map-root-user", "--time", "--fork", "--boottime=1000000"]
+    if subprocess.run([*inside, "true"], capture_output=True, check=False).returncode:
+        skip_or_fail("this user gets no time namespace")
+    code = (
+        "from fivespot.agent.daemon.monitors.clock import *; it = host_clocks(); print(it.uptime - it.awake)"
+    )
+    assert float(subprocess.check_output([*inside, sys.executable, "-c", code])) > 900000
+
+
+def test_hung_agent_exits_to_be_started_again() -> None:
+    code = "from fivespot.agent.daemon.effects.process import *; log_or_exit(None, Exit(is_removed=False))"
+    done = subprocess.run([sys.executable, "-c", code], capture_output=True, check=False)
+    assert (done.returncode, done.stderr) == (1, b"")
