@@ -56,9 +56,7 @@ def test_valid_configuration_is_used_and_others_are_reported(tmp_path: Path) -> 
             assert await asyncio.to_thread(next, changes) == b'match_commands = ["steam"]'
             scene.api.faults.add(Answer(503))
             assert await asyncio.to_thread(next, changes) == b'match_commands = ["steam"]'
-            assert "ConfigMap failed" in telemetry.readiness()[1], (
-                "the installer also repairs in an outage"
-            )
+            assert "ConfigMap failed" in telemetry.readiness()[1], "the installer also repairs in an outage"
         assert log.getvalue().count("warning spec.reclaim.ownerFirst has no effect") == 1
 
     run(story, tmp_path)

@@ -19,6 +19,10 @@ _CANNOT_KEEP: Final = (
     "--until has no effect: only a machine that stays in its cluster can be kept. "
     "Ask your IT department to keep this one out."
 )
+_DELIVERED: Final = (
+    "The cluster has your request. Its work should stop within seconds; check with `5spot-agent status`."
+)
+_MAY_BE_IGNORED: Final = "But the cluster has not asked for an agent here, so it may ignore requests."
 _NOT_KEPT: Final = "The cluster does not show your end; check with `5spot-agent status`."
 
 
@@ -103,6 +107,4 @@ def _about_the_loan(loan: Loan, zone: tzinfo | None) -> list[str]:
         return [lent_line(loan)]
     if not loan.node.requested or loan.overdue_since is not None or loan.is_unmanaged:
         return list(request_state(loan, zone))
-    return [
-        "The cluster has your request. Its work should stop within seconds; check with `5spot-agent status`."
-    ]
+    return [_DELIVERED] if loan.node.labelled else [_DELIVERED, _MAY_BE_IGNORED]

@@ -266,3 +266,9 @@ def test_only_a_managed_node_gets_a_promise(labels: dict, annotations: dict, man
 @pytest.mark.parametrize("marks", [{"managed": False}, {"claimed": True}], ids=["new Node", "lost taint"])
 def test_open_node_without_a_loan_blames_no_schedule(marks: dict) -> None:
     assert "has begun no loan" in answers(loan(attrs.evolve(JOINED, **marks)))[0]
+
+
+@pytest.mark.parametrize("labelled", [False, True])
+def test_machine_without_an_agent_may_ignore_requests(labelled: bool) -> None:
+    lines = answer_to_request(loan(requested(attrs.evolve(LENT, labelled=labelled), 0))).lines
+    assert ("may ignore" in lines[-1]) is not labelled
