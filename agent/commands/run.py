@@ -33,6 +33,7 @@ from fivespot.core.agent.config.node_list import COPY_PATH, FLAG
 from fivespot.core.agent.install.units import REMOVED, is_old_by_hand
 from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME
 from fivespot.core.agent.state import Settings
+from fivespot.core.agent.view import was_requested
 
 
 @click.command("run", short_help="Watch for the owner, and request this machine back.")
@@ -122,7 +123,8 @@ def command(
         why = "--dry-run reads no Node" if dry_run else "--from-cluster reads a ConfigMap"
         raise click.UsageError(f"{FLAG} reads the list from the Node, and {why}; give only one")
     threading.excepthook = _end_process
-    for number in (signal.SIGTERM, signal.SIGINT):
+    # With --once, the status 0 would say that the machine is requested back.
+    for number in () if once else (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda *_: sys.exit(0))
     signal.signal(signal.SIGUSR1, lambda *_: sys.exit(REMOVED))
     telemetry = Telemetry(as_json=log_format == "json" or (log_format == "auto" and not sys.stderr.isatty()))
@@ -156,8 +158,7 @@ def command(
     daemon = Daemon(settings, around)
     if once:
         daemon.run_once()
-        node = daemon.store.state.known.node
-        is_requested = telemetry.matches > 0 if dry_run else node is not None and node.requested
+        is_requested = telemetry.matches > 0 if dry_run else was_requested(daemon.store.state)
         sys.exit(0 if is_requested else 1)
     if metrics_port:
         telemetry.serve(bind_address, metrics_port)

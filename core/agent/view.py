@@ -1,10 +1,12 @@
 """The agent's state as its owner sees it. `owner/status.py` and `owner/by_hand.py` have the words."""
 
+import math
 from datetime import datetime
 from typing import Final
 
 import attrs
 
+from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.status import Loan, status_lines
 from fivespot.core.agent.rules import keeps, wake_timer, watch
 from fivespot.core.agent.rules.scans import list_source
@@ -18,6 +20,12 @@ _JUST_NOW: Final = 3.0
 def is_fresh(state: AgentState, asked_at: float) -> bool:
     """Whether a sync has ended that began at this uptime or later."""
     return state.sync.fresh_as_of >= asked_at
+
+
+def was_requested(state: AgentState) -> bool:
+    """Whether the Node has a request, or has had one of this agent. A controller may remove it at once."""
+    node = state.known.node
+    return state.requests.written_at > -math.inf or (node is not None and node.requested)
 
 
 def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernetes: bool = False) -> Loan:
@@ -35,7 +43,7 @@ def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernet
     return Loan(
         name=known.name,
         at=clocks.now,
-        node=known.node,
+        node=_shown_node(state),
         problem=known.problem or ("" if is_fresh(state, asked_at) else "the cluster does not answer"),
         match=state.requests.shown,
         undelivered=bool(state.requests.waiting),
@@ -70,6 +78,14 @@ def status_of(state: AgentState, clocks: Clocks, loan: Loan) -> list[str]:
         details=[it.detail for it in triggers.values() if it.detail],
     )
     return list(lines)
+
+
+def _shown_node(state: AgentState) -> NodeState | None:
+    node = state.known.node
+    # A plain Node may register again with the agent's label, and then looks like one of Cluster API.
+    if node is not None and state.keeping.has_plain_node and not (node.is_plain or node.claimed):
+        return attrs.evolve(node, managed=False)
+    return node
 
 
 def _waiting_until(state: AgentState, clocks: Clocks) -> datetime | None:

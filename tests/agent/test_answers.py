@@ -3,7 +3,7 @@
 from pathlib import Path
 
 from fivespot.core.instant import format_instant
-from fivespot.core.names import KEPT_UNTIL, RECLAIM_REASON
+from fivespot.core.names import AGENT_LABEL, KEPT_UNTIL, RECLAIM_REASON
 from fivespot.core.protocol.request import KEEP_REASON
 from tests.agent.nodes import NO_NODE, Scene, run
 from tests.agent.stepped import STEAM
@@ -93,7 +93,7 @@ def test_node_that_registers_again_hides_no_keep(tmp_path: Path) -> None:
         close(scene)
         await scene.ask(KEEP)
         scene.stored()["spec"].clear()
-        scene.change(uid="new", labels={}, annotations={})
+        scene.change(uid="new", labels={AGENT_LABEL: "enabled"}, annotations={})
         scene.restart()
         for text in ("Your request to keep it until", "does not manage this machine"):
             assert await says(scene, "status", text)

@@ -44,6 +44,8 @@ def test_closed_node_gets_an_answer_only_while_it_asks(tmp_path: Path) -> None:
         scene.stepped.submit("process-match: cc")
         assert await watch(0) == await watch(10) == (["away-for"], 2)
         assert await watch(1) == (["away-for", "owner-away"], 3)
+        scene.clock.advance(40)
+        assert await watch(0) == (["away-for"], 4), "the watcher hangs, and its last scan is too old"
 
     run(story, tmp_path)
 

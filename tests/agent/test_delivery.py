@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from fivespot.core.agent.node import HostIdentity
+from fivespot.core.agent.view import was_requested
 from fivespot.core.instant import parse_instant
 from fivespot.core.names import (
     AGENT_HEARTBEAT,
@@ -326,3 +327,19 @@ def test_only_a_missing_node_drops_a_match(tmp_path: Path) -> None:
         assert scene.stepped.loan.undelivered
 
     run(story, tmp_path)
+
+
+def test_once_succeeds_also_if_its_request_is_gone(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        scene.change(labels={AGENT_LABEL: "enabled"})
+        await scene.sync()
+        scene.stepped.check()
+        await scene.sync()
+        assert (was_requested(scene.stepped.state), scene.patches()) == (False, 0)
+        scene.stepped.submit("process-match: java")
+        await scene.sync()
+        scene.change(annotations={})
+        await scene.sync()
+        assert was_requested(scene.stepped.state)
+
+    run(story, tmp_path, once=True)

@@ -74,3 +74,9 @@ def test_file_that_is_replaced_in_time_removes_no_agent(tmp_path: Path) -> None:
     assert agent.exits == []
     agent.watch(3)
     assert agent.exits == REMOVED
+
+
+def test_file_that_cannot_be_checked_removes_no_agent(tmp_path: Path) -> None:
+    agent = SteppedAgent(tmp_path, while_exists=f"/{'too long' * 99}")
+    agent.watch(20, every=5)
+    assert agent.exits == []

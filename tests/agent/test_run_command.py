@@ -1,13 +1,19 @@
 """`5spot-agent run` without a cluster, and `check`."""
 
+import asyncio
 import signal
 import subprocess
 from pathlib import Path
 
 import pytest
 
+from fivespot.core.names import RECLAIM_REASON
 from tests.adapters.node.started import program, running, unique
+from tests.agent.nodes import Scene, run
 from tests.agent.running import AGENT, agent
+from tests.agent.stepped import STEAM
+from tests.agent.test_closed_node import until
+from tests.support.faultyapi.faults import Answer, Silence
 
 
 def write(path: Path, *names: str) -> None:
@@ -90,3 +96,52 @@ def test_check_names_each_failure_with_its_remedy(tmp_path: Path) -> None:
         f"FAILED  node           {missing} cannot be read: No such file or directory; check the path"
         in done.stdout
     )
+
+
+def test_once_requests_only_the_node_of_this_host(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        scene.stepped.start_program(8)
+        files = (
+            "--config",
+            tmp_path / "own.toml",
+            "--kubeconfig",
+            scene.kubeconfig,
+            "--list-copy",
+            scene.list_copy,
+        )
+        once = ("run", "--once", "--poll", f"--proc-root={tmp_path}/processes", "--node-name=desk-7", *files)
+        for options, status in (((), 1), (("--skip-host-id-check",), 0)):
+            done = await asyncio.to_thread(command, *once, *options)
+            assert (done.returncode, RECLAIM_REASON in scene.annotations()) == (status, status == 0)
+
+    run(story, tmp_path)
+
+
+@pytest.mark.quick(0)
+def test_interrupted_once_claims_no_request(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        scene.api.faults.add(Silence(), times=None)
+        with scene.agent(STEAM, "--once", "--poll") as watching:
+            await asyncio.to_thread(watching.expect, "detector poll")
+            watching.process.send_signal(signal.SIGINT)
+            assert await asyncio.to_thread(watching.process.wait, 240) == 130
+
+    run(story, tmp_path)
+
+
+def test_next_process_delivers_a_request_by_itself(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        scene.set_age(3600)
+        scene.stepped.start_program(8)
+        options = ("--poll", f"--proc-root={tmp_path}/processes", f"--socket={tmp_path}/s")
+        outage = scene.api.faults.add(Answer(503), times=None)
+        with scene.agent(STEAM, *options) as watching:
+            await asyncio.to_thread(watching.expect, "steam runs")
+        assert (tmp_path / "s.waiting").exists()
+        scene.stepped.end_program(8)
+        with scene.agent(STEAM, *options) as watching:
+            await asyncio.to_thread(watching.expect, "get nodes")
+            outage.remove()
+            await until(lambda: RECLAIM_REASON in scene.annotations())
+
+    run(story, tmp_path)

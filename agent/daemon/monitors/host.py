@@ -42,5 +42,13 @@ class HostMonitor:
             desktop=self.sessions.desktop(),
             processor_times=times,
             load_problem=load_problem,
-            file_is_missing=bool(file) and not Path(file).exists(),
+            file_is_missing=bool(file) and _is_missing(file),
         )
+
+
+def _is_missing(file: str) -> bool:
+    """Return False also if its folder cannot be read: in doubt, the agent stays."""
+    try:
+        return not Path(file).exists()
+    except OSError:
+        return False

@@ -1,5 +1,6 @@
 """The agent's part of `ownerFirst`: the unit has no network, so the two share files (ADR/0056)."""
 
+import os
 import time
 from pathlib import Path
 from threading import Event, Thread
@@ -55,15 +56,19 @@ class MemoryMonitor:
 
     def is_owner_first(self) -> bool:
         """Whether the unit gives the owner precedence over the pods."""
-        return in_force(self._folder)
+        return self._has_unit() and in_force(self._folder)
 
     def check(self, node: NodeState | None) -> None:
         """Follow the Node of this host. Also read the words, because the thread may wait for a list."""
         if node is not self._node:
             self._node = node
-            self._follow(node.loan_id if node is not None and self._folder.is_dir() else None)
+            self._follow(node.loan_id if node is not None and self._has_unit() else None)
         if self._loan:
             self._read_shortage()
+
+    def _has_unit(self) -> bool:
+        """Whether the unit's folder exists, and this user may enter it."""
+        return os.access(f"{self._folder}/.", os.X_OK)
 
     def _follow(self, loan: str | None) -> None:
         if loan == self._loan:

@@ -34,7 +34,7 @@ def due_write(state: AgentState, clocks: Clocks) -> WriteHeartbeat | None:
     node = state.node
     if node is None or not _may_write(state, node, clocks):
         return None
-    heartbeat = _heartbeat(state, node, clocks)
+    heartbeat = _heartbeat(state, node, clocks) or _withdrawal(state, node, clocks)
     if heartbeat is None or (heartbeat == node.heartbeat and clocks.uptime < state.heartbeats.renew_at):
         return None
     return WriteHeartbeat(node, heartbeat, clocks.now)
@@ -81,5 +81,16 @@ def _heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat 
         heartbeat |= of_duty(trigger, works=not found.problem)
     if state.heartbeats.shortage and not node.closed:
         heartbeat |= of_words(state.heartbeats.shortage.split())
-    answer = presence_now(state, clocks).answer(clocks.uptime, node, clocks.now)
+    answer = _answer(state, node, clocks)
     return heartbeat | answer | sleep_lock.heartbeat_part(state) | wake_timer.heartbeat_part(state)
+
+
+def _withdrawal(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat | None:
+    """Return the Node's heartbeat without an "away" that no longer holds. That needs no scan."""
+    if node.heartbeat is None or not node.heartbeat.is_away or _answer(state, node, clocks).is_away:
+        return None
+    return evolve(node.heartbeat, answer=None)
+
+
+def _answer(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat:
+    return presence_now(state, clocks).answer(clocks.uptime, node, clocks.now)

@@ -95,7 +95,7 @@ def on_execs_lost(state: AgentState, _event: ExecsLost, _clocks: Clocks) -> Step
 
 
 def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> Step:
-    """Record a scan that has seen all processes. After another, the last one still withdraws an "away"."""
+    """Record a scan. It counts only if it has seen all processes."""
     scans = evolve(state.scans, hidden=event.hidden)
     if event.hidden:
         state = restart_absence(state)

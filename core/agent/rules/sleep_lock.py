@@ -46,7 +46,7 @@ def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
         return Sleep.EXPIRED
     # A closed Node gets no request, so only the agent knows of one during the wait for a loan.
     by_hand_at = state.requests.by_hand_at
-    if wanted is Sleep.AWAITS_LOAN and by_hand_at is not None and by_hand_at >= alarms_of(node)[0]:
+    if wanted is Sleep.AWAITS_LOAN and by_hand_at and alarms_of(node)[0] <= by_hand_at <= clocks.now:
         return Sleep.ALLOWED
     return wanted
 
