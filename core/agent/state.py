@@ -182,6 +182,7 @@ class Watch:
         load_problem: why that was not measured; empty if it was. None if the agent has not tried.
         unread_arguments: as in `HostChecked`.
         progress_at: the `Clocks.awake` until which every read of the host has ended.
+        slept: the seconds of all suspends from the boot to the check.
         problems: the parts of /readyz that the check has reported, with their texts.
     """
 
@@ -191,6 +192,7 @@ class Watch:
     load_problem: str | None = None
     unread_arguments: str = ""
     progress_at: float = 0.0
+    slept: float = math.inf
     problems: tuple[tuple[str, str], ...] = ()
 
 

@@ -15,6 +15,8 @@ from fivespot.core.protocol.duties import LOAD, Trigger
 
 _HANGS_AFTER: Final = 10.0
 """Seconds for which a read of the host may take. One on a dead network mount never ends."""
+_SHORTEST_SLEEP: Final = 1.0
+"""Seconds. The clocks are not read at the same instant."""
 
 
 def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> Step:
@@ -40,7 +42,9 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
 def presence_now(state: AgentState, clocks: Clocks) -> Presence:
     """Return what the agent knows of its owner. A watcher that hangs cannot report that itself."""
     presence = state.watch.presence
-    return presence.interrupted() if hangs(state, clocks) else presence
+    # A person may have woken the host.
+    has_slept = clocks.uptime - clocks.awake - state.watch.slept > _SHORTEST_SLEEP
+    return presence.interrupted() if has_slept or hangs(state, clocks) else presence
 
 
 def restart_absence(state: AgentState) -> AgentState:
@@ -77,6 +81,7 @@ def _with_readings(state: AgentState, event: HostChecked, clocks: Clocks) -> Wat
         load_problem=load_problem,
         unread_arguments=event.unread_arguments,
         progress_at=min(clocks.awake, event.reading_since),
+        slept=clocks.uptime - clocks.awake,
     )
 
 
