@@ -94,7 +94,9 @@ def a_node_has_the_question_of_its_spec(life: "Life") -> bool:
 
 def a_closed_node_tells_its_agent_of_pods(life: "Life") -> bool:
     """Only then can the owner end them. Where they end at once, or without them, the agent rests."""
-    if not life.plain or life.paused or not _has_node(life):
+    if not life.plain or not _has_node(life):
+        return False
+    if life.paused and names.CLAIMED_BY not in life.fake.node.annotations:
         return False
     may_wait = not life.lent and not _is_urgent(life) and life.view.intent.reclaim_enabled
     return (_told(life) == "true") != (may_wait and bool(_running(life)))

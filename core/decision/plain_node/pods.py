@@ -73,20 +73,13 @@ def _closed_pods(context: PlainContext, node: NodeView) -> ClosedPods | None:
     """Return the value of `has-pods`; None without a borrower's pod."""
     # Under a hold or the kill switch, a request would end no pod sooner.
     if not context.is_due_back_now and any(not pod.deleting for pod in unwanted(context)):
-        return ClosedPods.STOPPABLE if _may_invite_requests(context, node) else ClosedPods.STAYING
+        return ClosedPods.STOPPABLE if context.machine.intent.reclaim_enabled else ClosedPods.STAYING
     pods = _to_go(context)
     if any(_is_spared(context, pod) for pod in pods):
         return ClosedPods.STAYING
     # Each pod that keeps coming back would cost two patches, so the mark stays for their back-off.
     expected = any(it.times > 1 and context.removal_time < it.evicted_at for it in context.obs.returning)
     return ClosedPods.ENDING if pods or (expected and HAS_PODS in node.annotations) else None
-
-
-def _may_invite_requests(context: PlainContext, node: NodeView) -> bool:
-    """Whether the agent may end the pods. A pause leaves those alone that arrive during it."""
-    if not context.machine.intent.reclaim_enabled:
-        return False
-    return context.paused_by is None or _invites_requests(node) or _request_applies(context, node)
 
 
 def cut_short(context: PlainContext, node: NodeView) -> list[DeletePod]:

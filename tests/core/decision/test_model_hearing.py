@@ -132,10 +132,11 @@ def test_pod_that_skips_the_drain_is_marked_as_staying():
     assert has_pods(life) == "staying"
 
 
-def test_pod_that_arrives_in_a_pause_is_marked_and_spared():
+def test_pod_that_arrives_in_a_pause_ends_for_the_owner():
     paused = (*OWNER["new"], goes_on, happens(moves.toggle_budget, moves.toggle_pause, desk.pod_arrives))
-    assert has_pods(lived(paused)) == "staying"
-    assert has_pods(lived(paused, happens(moves.toggle_pause))) == "true"
+    assert has_pods(lived(paused)) == "true"
+    assert works(lived(paused))
+    assert not works(lived(paused, happens(owner.owner_comes, owner.agent_reports)))
 
 
 def test_pause_keeps_the_mark_that_invites_requests():
