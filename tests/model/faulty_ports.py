@@ -350,7 +350,9 @@ class FaultyPorts(FakePorts):
             changed = beside.perform(action, self.at)
             life.stray, fake.agent_config = beside.node, beside.agent_config
             return changed
-        return self._without_the_agent(action) if life.plain else fake.perform(action, self.at)
+        if life.plain or life.desk is not None:
+            return self._without_the_agent(action)
+        return fake.perform(action, self.at)
 
     def _terminate(self, action: act.EvictPod | act.DeletePod) -> bool:
         """Begin the grace period of a pod, or shorten it. The pod stays until the move `pods_end`."""

@@ -81,6 +81,7 @@ _OF_RECLAIM: Final[Mapping[frozenset[str], Mapping[str, Any]]] = {
     frozenset({"away"}): {"awayFor": "30s"},
     frozenset({"away", "longer"}): {"awayFor": "1m"},
     frozenset({"away", "load"}): {"onLoad": "500m"},
+    frozenset({"unlock"}): {"onUnlock": True},
     frozenset({"awake"}): {"keepAwake": True},
     frozenset({"awake", "wakes"}): {"wakeUp": True},
     frozenset({"rejoins"}): {"rejoinAfter": "10m"},

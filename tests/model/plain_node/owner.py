@@ -1,43 +1,31 @@
 """The owner of a plain Node and its agent, and what the spec says about them: `awayFor` and `keepAwake`.
 
-The agent counts the absence by a clock of its own, as a real one does. So its moves take no time.
+The agent is the real decision. These moves try the controller with each order of its writes: they are lost
+until `agent_reports`, and only the host's uptime passes. In `tests/model/agent/`, both share one clock.
 """
 
+from collections.abc import Callable
 from datetime import timedelta
 from typing import Final
 
 import attrs
 
 from fivespot.core import names
-from fivespot.core.agent.config.digest import confirmation
-from fivespot.core.agent.node import NodeState, node_state
-from fivespot.core.agent.owner.presence import Presence, Sign
-from fivespot.core.api.machine_status import ReclaimState
-from fivespot.core.instant import format_instant
-from fivespot.core.protocol.duties import KEEP_AWAKE, LOAD, WAKE_UP
-from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
-from fivespot.core.protocol.request import KEEP_REASON
-from tests.model import model, moves
+from fivespot.core.agent.node import node_state
+from tests.model import moves
+from tests.model.agent.cluster import ModelCluster, own_host
+from tests.model.laws import LawBroken
 from tests.model.life import Life
 from tests.model.plain_node import moves as desk
-from tests.model.plain_node.owner_laws import loan_of
+from tests.model.plain_node.owner_laws import ABSENCE_STEP, counted_steps, words_on
+from tests.support.agent_host import commands
+from tests.support.agent_host.host import Host
+from tests.support.agent_host.network import Link
+from tests.support.agent_host.old_agent import old_agent_writes
 
 BY_HAND: Final = "maintenance"
 """The reason of an operator's request."""
-_STEP: Final = 30.0
-"""Seconds that the agent counts in one move: the short `awayFor`, and half of the long one."""
-
-
-def _set(life: Life, **changes: object) -> bool:
-    before, life.desk = life.desk, attrs.evolve(life.desk, **changes)
-    return life.desk != before
-
-
-def _annotate(life: Life, changes: dict[str, str | None]) -> None:
-    merged = {**life.fake.node.annotations, **changes}
-    life.fake.node = attrs.evolve(
-        life.fake.node, annotations={key: text for key, text in merged.items() if text is not None}
-    )
+PROGRAM: Final = "java"
 
 
 # The spec
@@ -60,26 +48,38 @@ def toggle_keep_awake(life: Life) -> bool:
 
 def owner_comes(life: Life) -> bool:
     """Start a listed program. The agent notices at once, but its request is a move of its own."""
-    return not life.desk.there and _set(life, there=True, presence=Presence(frozenset({Sign.PROGRAM})))
-
-
-def owner_leaves(life: Life) -> bool:
-    return life.desk.there and _set(life, there=False, presence=Presence(frozenset()), requests=0)
-
-
-def owner_keeps(life: Life) -> bool:
-    """Run `5spot-agent request --until` for an hour."""
-    if life.fake.node is None or life.kept_until is not None or life.silent or life.desk.old:
+    if life.desk.host.program:
         return False
-    _annotate(life, {names.KEPT_UNTIL: format_instant(life.server_time + timedelta(hours=1))})
-    life.history.untimed = True
+    own_host(life).start_program(PROGRAM)
     return True
 
 
-def owner_cancels(life: Life) -> bool:
-    if life.kept_until is None:
+def owner_leaves(life: Life) -> bool:
+    if not life.desk.host.program:
         return False
-    _annotate(life, {names.KEPT_UNTIL: None})
+    own_host(life).end_program()
+    life.desk = attrs.evolve(life.desk, requests=0)
+    return True
+
+
+def owner_keeps(life: Life) -> bool:
+    """Run `5spot-agent request --until` for an hour. The request that follows is a move of its own."""
+    return life.kept_until is None and _change_keep(life, commands.keep)
+
+
+def owner_cancels(life: Life) -> bool:
+    return life.kept_until is not None and _change_keep(life, commands.cancel)
+
+
+def _change_keep(life: Life, command: Callable[[Host], object]) -> bool:
+    if life.fake.node is None or not life.desk.host.runs:
+        return False
+    host = own_host(life)
+    _end_pause(host)
+    host.link = Link.WRITES_ONLY_KEEPS
+    command(host)
+    _end_pause(host)
+    host.link = Link.LOSES_WRITES
     return True
 
 
@@ -91,15 +91,11 @@ def half_a_minute_passes(life: Life) -> bool:
     return True
 
 
-def _request(life: Life, reason: str) -> bool:
-    if not desk.owner_asks(life):
-        return False
-    _annotate(life, {names.RECLAIM_REASON: reason})
-    return True
-
-
 def operator_requests(life: Life) -> bool:
-    return life.lent and _request(life, BY_HAND)
+    if not life.lent or not desk.owner_asks(life):
+        return False
+    ModelCluster(life).annotate({names.RECLAIM_REASON: BY_HAND})
+    return True
 
 
 # The agent
@@ -108,73 +104,88 @@ def operator_requests(life: Life) -> bool:
 def toggle_agent(life: Life) -> bool:
     """Stop the agent, and leave its last heartbeat on the Node. Or start it: it counts from the beginning."""
     life.silent = not life.silent
-    _set(life, presence=Presence(frozenset({Sign.PROGRAM} if life.desk.there else ())))
-    return True
+    return _replace_agent(life)
 
 
 def agent_restarts(life: Life) -> bool:
-    return not life.silent and life.desk.presence.checked > 0 and _set(life, presence=Presence(frozenset()))
+    return counted_steps(life.desk.host) > 0 and _replace_agent(life)
 
 
 def toggle_old_agent(life: Life) -> bool:
-    """Replace the agent by that of the last release, or upgrade it."""
-    agent_restarts(life)
-    return _set(life, old=not life.desk.old)
+    """Replace the agent by one from before `awayFor`, or upgrade it."""
+    life.desk = attrs.evolve(life.desk, old=not life.desk.old)
+    return _replace_agent(life)
 
 
-def _read(life: Life) -> NodeState | None:
-    """Return the Node as the agent reads it; None if the agent cannot."""
+def _replace_agent(life: Life) -> bool:
+    if life.silent or life.desk.old:
+        own_host(life).stop_agent()
+    else:
+        own_host(life).start_agent()
+    return True
+
+
+def _reaches_node(life: Life) -> bool:
     node = life.fake.node
-    if life.desk is None or life.silent or node is None or not node.reachable:
-        return None
-    meta = {"uid": node.uid, "resourceVersion": "", "labels": node.labels, "annotations": node.annotations}
-    taints = [{"key": taint.key, "effect": taint.effect} for taint in node.taints]
-    return node_state({"metadata": meta, "spec": {"taints": taints}})
+    return life.desk is not None and not life.silent and node is not None and node.reachable
 
 
 def absence_grows(life: Life) -> bool:
-    node = _read(life)
-    if node is None or life.desk.there or life.desk.old:
+    """Let the agent count one more step. After a new list or limit, it begins again."""
+    if not _reaches_node(life) or life.desk.host.program or life.desk.old:
         return False
-    counted, needed = life.desk.presence.checked, 2 * _STEP if "longer" in life.edits else _STEP
-    return counted < needed and _set(life, presence=life.desk.presence.after_check(counted + _STEP, ()))
+    before = life.desk
+    host = own_host(life)
+    _sync(host)
+    counted = counted_steps(host)
+    needed = 2 if "longer" in life.edits else 1
+    if counted >= needed or not host.listed:
+        life.desk = before
+        return False
+    for _ in range(ABSENCE_STEP):
+        host.advance(ABSENCE_STEP / 3)
+        if counted_steps(host) > counted:
+            return True
+    raise LawBroken("the agent counts no absence")
 
 
 def agent_reports(life: Life) -> bool:
-    """Request the host back, or else write a heartbeat that says something new."""
-    node, config, host = _read(life), life.fake.agent_config, life.desk
-    if node is None or config is None:
+    """Let the agent's writes arrive, if they request the host or say something new."""
+    if not _reaches_node(life):
         return False
-    # The agent of the last release rests on each closed Node.
-    watches = not node.closed or (not node.is_idle and not host.old)
-    if watches and node.requested:
+    trial = life.copy()
+    _write(trial)
+    if _written(trial) == _written(life):
         return False
-    if watches and host.there:
-        return _request(life, model.REQUEST_REASON) and _count_request(life)
-    if watches and not host.old and node.is_kept(life.now):
-        return _request(life, KEEP_REASON)
-    if node.closed and (host.old or not node.is_asked(life.now)):
-        return False
-    beat = confirmation(config.text)
-    if host.old:
-        beat = attrs.evolve(beat, fulfilled=beat.fulfilled - {LOAD})
-    else:
-        beat |= host.presence.answer(host.presence.checked, node, life.now)
-        beat |= of_duty(KEEP_AWAKE) if node.awake_until is not None else Heartbeat()
-        beat |= of_duty(WAKE_UP) if node.wake_at is not None else Heartbeat()
-    if beat == node.heartbeat:
-        return False
-    _annotate(life, {names.AGENT_HEARTBEAT: beat.words})
-    life.scanned |= not node.closed
-    _set(life, vouched=(loan_of(life), node.away_for.text) if beat.is_away else None, reported_at=life.now)
+    _write(life)
     return True
 
 
-def _count_request(life: Life) -> bool:
-    record = life.view.status.reclaim
-    if life.lent and not (record is not None and record.state is ReclaimState.HELD):
-        _set(life, requests=min(2, life.desk.requests + 1))
-    return True
+def _written(life: Life) -> object:
+    node = life.fake.node
+    return words_on(node), node.annotations.get(names.RECLAIM_REASON), life.kept_until
+
+
+def _write(life: Life) -> None:
+    host = own_host(life)
+    if life.desk.old:
+        host.cluster.annotate(old_agent_writes(node_state(host.cluster.body()), host.program, life.now))
+        return
+    host.link = Link.UP
+    _sync(host)
+    host.link = Link.LOSES_WRITES
+
+
+def _sync(host: Host) -> None:
+    """Let the agent read its Node now, and check its host."""
+    commands.status(host)
+    _end_pause(host)
+    host.check()
+    _end_pause(host)
+
+
+def _end_pause(host: Host) -> None:
+    host.advance(max(0, host.agent.sync.not_before - host.uptime))
 
 
 GOES_ON: Final = (agent_reports, absence_grows)

@@ -11,7 +11,8 @@ import attrs
 
 from fivespot.core import names
 from fivespot.core.agent.config.digest import confirmation
-from fivespot.core.agent.owner.presence import Presence
+from fivespot.core.agent.owner.load import BUSY
+from fivespot.core.agent.owner.sessions import UNLOCK, UNLOCKED
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Manner, Reclaim, ReclaimState
 from fivespot.core.decision import actions as act
@@ -22,6 +23,7 @@ from fivespot.core.protocol import keys
 from fivespot.core.protocol.request import KEEP_REASON
 from tests.model import model
 from tests.model.plain_node import states
+from tests.support.agent_host.host import Host
 
 if TYPE_CHECKING:
     from tests.model.life import Life
@@ -29,8 +31,10 @@ if TYPE_CHECKING:
 AWAKE: Final = timedelta(hours=2)
 NOTICED: Final = timedelta(minutes=5)
 """After this time, a condition names an agent that does not answer."""
+ABSENCE_STEP: Final = 30
+"""Seconds that the agent counts in one move: the short `awayFor`, and half of the long one."""
 _ANSWER_COUNTS: Final = timedelta(minutes=3)
-_OF_THE_OWNER: Final = (model.REQUEST_REASON, "the owner was there")
+_OF_THE_OWNER: Final = (model.REQUEST_REASON, UNLOCK, UNLOCKED, BUSY, "the owner was there")
 _AGENT_FAULTS: Final = ("AgentNotSeen", "AgentSilent", "AgentOutdated")
 
 
@@ -39,16 +43,14 @@ class Desk:
     """What only the host knows.
 
     Attributes:
-        there: whether a program of the owner runs.
-        presence: what the agent has counted.
+        host: its programs and its agent. `agent.cluster.own_host` returns it for a change.
         old: whether the agent is too old for `awayFor`.
         vouched: the loan and the `awayFor` at the agent's last heartbeat, if that said "away".
         reported_at: when the agent wrote its last heartbeat.
         requests: how many reclaims the present visit has caused.
     """
 
-    there: bool = False
-    presence: Presence = Presence(frozenset())
+    host: Host
     old: bool = False
     vouched: tuple[str | None, str] | None = None
     reported_at: datetime | None = None
@@ -61,9 +63,9 @@ def loan_of(life: "Life") -> str | None:
 
 
 def words_on(node: NodeView) -> list[str]:
-    """Return the digest and the words of the heartbeat, without the number of its renewal."""
+    """Return the digest and the words of the heartbeat, without the number or time of its renewal."""
     words = node.annotations.get(names.AGENT_HEARTBEAT, "").split()
-    return [*words[:1], *(word for word in words[1:] if not word.isdecimal())]
+    return [*words[:1], *(word for word in words[1:] if not word[0].isdecimal())]
 
 
 def _hold(life: "Life") -> Reclaim | None:
@@ -210,7 +212,8 @@ def a_waiting_machine_says_for_whom(life: "Life") -> bool:
         return not waits
     answers = "away-for" in words_on(life.fake.node)
     if answers and not life.silent:
-        return wanted.status != "True"
+        has_old_list = words_on(life.fake.node)[0] != confirmation(agent_file(life.view.spec)).digest
+        return wanted.status != ("Unknown" if has_old_list else "True")
     return not answers and wanted.status == "True"
 
 
@@ -297,7 +300,7 @@ def at_rest(life: "Life") -> tuple[Callable[["Life"], bool], ...]:
     """Return the laws that hold after a reconcile that changes nothing."""
     in_charge = life.sees_everything and life.memory.failure is None
     in_charge &= not life.plain or states.may_touch(life.fake.node)
-    if life.desk is None:
+    if life.desk is None or not life.plain:
         return OF_SLEEP if in_charge else ()
     return (*AT_REST, *IN_CHARGE, *OF_SLEEP) if in_charge else AT_REST
 
@@ -311,17 +314,29 @@ def not_arrived(life: "Life") -> str | None:
     return "the hold outlasts the owner" if ends else None
 
 
+def counted_steps(host: Host) -> int:
+    """Return how many steps of absence the agent has counted, up to the longer `awayFor`."""
+    seconds = host.agent.watch.presence.absence(host.uptime) if host.agent else 0
+    return min(2, int(seconds // ABSENCE_STEP))
+
+
+def _desk_mark(desk: Desk) -> Any:
+    host = desk.host
+    has_match = host.agent is not None and bool(host.agent.requests.waiting)
+    return host.program, counted_steps(host), has_match, "blender" in host.listed, desk.old, desk.requests
+
+
 def mark(life: "Life") -> Any:
     """Return the part of the fingerprint about the owner."""
     node, status = life.fake.node, life.view.status
     until = node and keys.AWAKE_UNTIL.on(node)
     awake = until and max(0, (until - life.now) // (AWAKE / 2) + 1)
     if life.desk is None or node is None:
-        return awake, life.desk
+        return awake, life.desk and _desk_mark(life.desk)
     agent, hold = condition(status.conditions, "AgentReady"), status.reclaim
     vouched = life.desk.vouched and (life.desk.vouched[0] == loan_of(life), life.desk.vouched[1])
     return (
-        awake, attrs.evolve(life.desk, vouched=vouched, reported_at=None), tuple(words_on(node)),
+        awake, _desk_mark(life.desk), vouched, tuple(words_on(node)),
         is_asked(life), status.shutdown and _is_from_the_drain(life),
         node.annotations.get(names.AWAY_FOR), node.annotations.get(names.RECLAIM_REASON),
         life.kept_until is None, life.desk.old and agent and agent.reason, status.decided_by == "Owner",

@@ -3,20 +3,21 @@
 from collections.abc import Mapping, Sequence
 
 from tests.model import mishaps, moves, worlds
+from tests.model.agent.cluster import add_host
 from tests.model.moves import ACTIVE, INACTIVE, NOT_FOUND, Move
 from tests.model.plain_node import moves as desk
 from tests.model.plain_node import owner
 from tests.model.plain_node.owner import agent_reports, owner_comes, owner_leaves
-from tests.model.plain_node.owner_laws import Desk
 from tests.model.plain_node.worlds import begins
 from tests.model.scenarios import UP, Step, Told, goes_on, happens
 from tests.model.worlds import SECOND_DRAINS, World
+from tests.support.agent_host.network import Link
 
 LIMIT = 200
 
 
 def _has_an_owner(told: Told) -> None:
-    told.life.desk = Desk()
+    add_host(told.life, Link.LOSES_WRITES)
 
 
 def _cannot_close(told: Told) -> None:
