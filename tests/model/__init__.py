@@ -12,5 +12,10 @@
 
 `plain_node/` adds the states, moves, laws and worlds of `spec.node`. Its modules `owner*` have those of
 `awayFor`, `request --until` and `keepAwake`, and `duty_worlds` has the moves of `wakeUp` and `onLoad`.
+Their host is `tests/support/agent_host/`: it runs the agent's real decision, and has the agent's laws.
+
+`agent/` checks these laws in both ways of lending. In a `scene`, agent and controller share one clock.
+Its `walk` makes each short sequence of the `moves` of its `worlds`. `cluster` connects a host to a `Life`.
+
 The tests that run the model are in `tests/core/decision/`: `test_model*`, `test_crash` and `test_invariants`.
 """
