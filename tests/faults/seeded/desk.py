@@ -1,116 +1,138 @@
-"""A desk with an owner, and a stand-in for its agent that is made of the real agent's rules."""
+"""A desk with an owner, whose host runs the real decision of the agent on the virtual clock."""
 
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Mapping
 from contextlib import suppress
-from datetime import timedelta
+from datetime import datetime
 
-from fivespot.core.agent.config.digest import confirmation
+from fivespot.adapters.kube.client.resources import Object
 from fivespot.core.agent.node import NodeState, node_state
-from fivespot.core.agent.owner.delivery import Match, was_lent
-from fivespot.core.agent.owner.keeping import keep_patch
-from fivespot.core.agent.owner.presence import Presence, Sign
 from fivespot.core.names import AGENT_HEARTBEAT
-from fivespot.core.protocol.duties import KEEP_AWAKE, WAKE_UP
-from fivespot.core.protocol.heartbeat import RENEW_AFTER, Heartbeat, of_duty
-from fivespot.core.protocol.request import KEEP_REASON, request_annotations
+from fivespot.core.protocol.heartbeat import RENEW_AFTER, read_heartbeat
+from tests.support.agent_host.host import Host
+from tests.support.agent_host.old_agent import old_agent_writes
 from tests.support.site.plain_node import PROGRAM, PlainNode
 
 READS = 10.0
 """Seconds between two reads of the Node."""
-ON_ITS_WAY = 1.0
-"""Seconds from a match to its request, and between two reads after the answer that the owner is away."""
-_OF_THE_OWNER = f"process-match: {PROGRAM}"
+LATENCY = 0.25
+"""Seconds for a call to reach the API server, and again for its response."""
+ON_ITS_WAY = 4 * LATENCY
+"""Seconds from a match to its request."""
+_SHORTEST_WAIT = 0.001
 
 
 class Desk:
     """The host of a plain Node. Its agent writes to the store, so no fault of the controller's delays it.
 
     Attributes:
-        there_since: when the owner has come; None while the owner is away.
-        left_at: when the owner has last left.
-        started_at: when the agent has last started, and begun to count again.
-        runs, old: whether the agent runs, and whether it is too old for `awayFor`.
+        there_since: when the owner has started a program; None while none runs.
+        left_at: when that program has last ended.
+        old: whether an agent runs that is too old for `awayFor`.
         vouched: `lent-since` of the Node at the agent's last heartbeat, if that said "away".
     """
 
     def __init__(self, node: PlainNode) -> None:
-        self.node, self._clock = node, node.here.clock
+        self.node = node
+        self.name = node.name
+        self._clock = node.here.clock
         self.there_since: float | None = None
-        self.left_at = self.started_at = self._renew_at = self._clock.monotonic()
-        self.runs, self.old = True, False
+        self.left_at = self._advanced_at = self._renew_at = self._clock.monotonic()
+        self.old = False
         self.vouched: str | None = None
-        self._presence = Presence()
-        self._match: Match | None = None
         self._woken = asyncio.Event()
+        self._host = Host(cluster=self, latency=LATENCY)
+        self._host.start_agent()
+
+    @property
+    def host(self) -> Host:
+        """The host at the present time. Do not keep it across an `await`."""
+        self._advance()
+        self._woken.set()
+        return self._host
+
+    @property
+    def runs(self) -> bool:
+        """Whether an agent of any release runs."""
+        return self.old or self._host.runs
+
+    @property
+    def works(self) -> bool:
+        """Whether it also sees its host, and reaches its cluster."""
+        return self.old or self._host.is_healthy
+
+    @property
+    def doubt_at(self) -> float:
+        """When the owner was last there, or the agent has last had to begin its count again."""
+        return self._advanced_at - (self._host.uptime - self._host.doubt_at)
 
     def read(self) -> NodeState:
-        return node_state(self.node.body, self._clock.now(), self._clock.now())
+        return node_state(self.node.body, self.now(), self.now())
+
+    # The cluster, as the host sees it
+
+    def now(self) -> datetime:
+        return self._clock.now()
+
+    def body(self) -> Object:
+        return self.node.body
+
+    def annotate(self, changes: Mapping[str, str | None]) -> None:
+        if AGENT_HEARTBEAT in changes:
+            self._renew_at = self._clock.monotonic() + RENEW_AFTER
+            self.vouched = (
+                self.read().lent_since if read_heartbeat(changes[AGENT_HEARTBEAT]).is_away else None
+            )
+        self.node.change(annotations=changes)
 
     # People
 
     def owner_comes(self) -> None:
         if self.there_since is None:
             self.there_since = self._clock.monotonic()
-            self._check()
-            self._woken.set()
+            self.host.start_program(PROGRAM)
 
     def owner_leaves(self) -> None:
         if self.there_since is not None:
-            self.there_since, self.left_at = None, self._clock.monotonic()
+            self.there_since = None
+            self.left_at = self._clock.monotonic()
+            self.host.end_program()
 
-    def keep(self, seconds: float) -> None:
-        """Run `5spot-agent request --until`, or `--cancel` with 0."""
-        now = self._clock.now()
-        patch = keep_patch(self.read(), now + timedelta(seconds=seconds), now)
-        self.node.change(annotations=patch["metadata"]["annotations"])
-        self._woken.set()
+    def start_agent(self) -> None:
+        self.old = False
+        self.host.start_agent()
 
-    def start_agent(self, *, old: bool = False) -> None:
-        self.runs, self.old, self._presence, self._renew_at = True, old, Presence(), 0.0
-        self.started_at = self._clock.monotonic()
+    def stop_agent(self) -> None:
+        self.old = False
+        self.host.stop_agent()
 
-    # The agent
+    def start_old_agent(self) -> None:
+        self.stop_agent()
+        self.old = True
+        self._renew_at = 0.0
+
+    # Time
 
     async def run(self) -> None:
         """Run the agent until cancelled."""
         while True:
-            news = self.runs and self._look()
+            self._advance()
+            if self.old:
+                self._run_old_agent()
             self._woken.clear()
             with suppress(TimeoutError):
-                await asyncio.wait_for(self._woken.wait(), ON_ITS_WAY if news else READS)
-                await asyncio.sleep(ON_ITS_WAY)
+                async with asyncio.timeout(max(self._host.rests_for, _SHORTEST_WAIT)):
+                    await self._woken.wait()
 
-    def _check(self) -> None:
-        now, there = self._clock.monotonic(), self.there_since is not None
-        self._presence = self._presence.after_check(now, [Sign.PROGRAM] * there)
-        if there and self.runs:
-            self._match = Match(
-                reason=_OF_THE_OWNER, at=self._clock.now(), uptime=now, uid=self.read().loan_id
-            )
+    def _advance(self) -> None:
+        seconds = self._clock.monotonic() - self._advanced_at
+        if seconds > 0:
+            self._advanced_at = self._clock.monotonic()
+            self._host.advance(seconds)
 
-    def _look(self) -> bool:
-        """Deliver a match, or else renew the heartbeat. Return whether a loan may begin now."""
-        self._check()
-        node, now, at = self.read(), self._clock.monotonic(), self._clock.now()
-        match, self._match = self._match, None
-        has_pods = node.closed and not node.is_idle and not self.old
-        lent = match is not None and not node.closed and was_lent(match, node, now)
-        reason = match.reason if match is not None and (lent or has_pods) else ""
-        reason = reason or KEEP_REASON * (node.is_kept(at) and (has_pods or not (node.closed or self.old)))
-        if reason and not node.requested:
-            self.node.change(annotations=request_annotations(reason, at))
-        asked = node.closed and node.is_asked(at) and not self.old
-        if not node.config or not (asked or not (node.closed or node.requested or reason)):
-            return False
-        beat = confirmation(node.config)
-        if not self.old:
-            beat |= self._presence.answer(now, node, at)
-            beat |= of_duty(KEEP_AWAKE) if node.awake_until is not None else Heartbeat()
-            beat |= of_duty(WAKE_UP) if node.wake_at is not None else Heartbeat()
-        if beat == node.heartbeat and now < self._renew_at:
-            return False
-        self._renew_at, self.vouched = now + RENEW_AFTER, node.lent_since if beat.is_away else None
-        self.node.change(annotations={AGENT_HEARTBEAT: beat.text(at)})
-        return node.closed and beat.is_away
+    def _run_old_agent(self) -> None:
+        renews = self._clock.monotonic() >= self._renew_at
+        if changes := old_agent_writes(self.read(), self._host.program, self.now(), renews=renews):
+            self.annotate(changes)

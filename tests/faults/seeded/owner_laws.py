@@ -11,7 +11,7 @@
 | truth   | a waiting machine is as wanted, unless its agent does not answer: a condition says so  |
 | awake   | with `keepAwake`, only a lent Node has `awake-until`, and it is at most two hours away |
 
-`phase_laws.py` has further laws.
+`phase_laws.py` and `agent_laws.py` have further laws.
 """
 
 from __future__ import annotations
@@ -25,6 +25,7 @@ from fivespot.core import names
 from fivespot.core.agent.node import node_state
 from fivespot.core.api.duration import Duration
 from fivespot.core.protocol.heartbeat import Heartbeat
+from tests.faults.seeded.agent_laws import AgentLaws
 from tests.faults.seeded.desk import ON_ITS_WAY, READS, Desk
 from tests.faults.seeded.night import SHUTDOWN, Night
 from tests.faults.seeded.office import annotations_of
@@ -53,6 +54,7 @@ class OwnerLaws(Referee):
         self._here, self._desk, self._name = night.here, desk, desk.node.name
         self.held_by_hand = False
         self.phases = PhaseLaws(night, self)
+        self.agent = AgentLaws(night, desk, self)
         self._reclaimed_visit: float | None = None
         self._last_reclaim: Object = {}
         self._writes: list[float] = []
@@ -68,6 +70,7 @@ class OwnerLaws(Referee):
                 if name == self._name:
                     self._check(machine)
             self.phases.check()
+            self.agent.check()
             self.end_tick()
 
     def forget_visit(self) -> None:
@@ -86,16 +89,17 @@ class OwnerLaws(Referee):
         asked_in_vain = node.closed and said and not (wanted and away_for is not None)
         self.limit("privacy: a Node that is not wanted is asked", SOON, wrong=asked_in_vain and not paused)
         self.limit("kept: the Node stays open", SOON, wrong=kept and desk.node.is_open and not paused)
-        answers, there = desk.runs and not desk.old, desk.there_since is not None
-        # A closed Node tells only a present agent of its pods, and not during a pause.
-        heard = desk.runs and not (node.closed and (desk.old or paused))
+        answers, there = desk.works and not desk.old, desk.there_since is not None
+        # A closed Node tells only a present agent of its pods.
+        heard = desk.works and not (node.closed and desk.old)
         works = there and heard and bool(desk.node.pods())
         self.limit("away: a pod runs beside the owner's program", SOON, wrong=works and node.config != "")
         due = wanted and not paused and is_steady(machine)
+        since = max(desk.left_at, desk.doubt_at)
         if due and not there and (answers or away_for is None) and not desk.node.is_open:
-            limit, since = (away_for or 0) + SHUTDOWN + 2 * SOON, max(desk.left_at, desk.started_at)
+            limit = (away_for or 0) + SHUTDOWN + 2 * SOON
             self.limit(f"return: the Node stays closed in the absence since {since:.0f}", limit, wrong=True)
-        left = self.now() - max(desk.left_at, desk.started_at) > (away_for or 0)
+        left = self.now() - since > (away_for or 0)
         drained = due and answers and not there and left and desk.node.is_lent and not desk.node.is_open
         self.limit(
             "return: a drain goes on although the owner is away", SOON, wrong=drained and not node.requested
@@ -114,7 +118,9 @@ class OwnerLaws(Referee):
         # A new machine, or a new question, gives the agent its time to start again.
         question = f"{away_for} s of {machine['metadata']['uid']}"
         self.limit(
-            f"truth: no condition names the agent for {question}", _NOTICED, wrong=not (answers or told)
+            f"truth: no condition names the agent for {question}",
+            _NOTICED,
+            wrong=not (desk.host.runs or told),
         )
 
     def _check_sleep(self, name: str, machine: Object) -> None:
@@ -171,7 +177,7 @@ class OwnerLaws(Referee):
             there = desk.there_since is not None
             seconds = self.now() - (desk.left_at if desk.there_since is None else desk.there_since)
             early = seconds > ON_ITS_WAY + READS and (there or seconds < node.away_for.seconds - SLACK)
-            if early and desk.runs:
+            if early and desk.works:
                 self.report("away: the Node opens while its owner is there, or has just left")
 
     def _check_reclaim(self, old: Object, new: Object) -> None:

@@ -38,7 +38,7 @@ OUR_TAINTS = "example.org/"
 """The beginning of each key in `nodeTaints`."""
 PROMPTLY = 10.0
 _LENT = (Phase.PENDING, Phase.ACTIVE)
-_OF_THE_OWNER = ("process-match", "the owner was there")
+_OF_THE_OWNER = ("process-match", "desktop-session", "the owner was there")
 
 
 class PhaseLaws:

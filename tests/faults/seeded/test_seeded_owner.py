@@ -18,13 +18,16 @@ import pytest
 from fivespot.adapters.kube.client.backoff import JITTER
 from fivespot.core import names
 from fivespot.core.protocol.heartbeat import Heartbeat
+from tests.faults.seeded import host_mishaps
 from tests.faults.seeded.desk import Desk
+from tests.faults.seeded.host_mishaps import owner_cancels, owner_keeps
 from tests.faults.seeded.night import DRAIN, PLAIN, Night
 from tests.faults.seeded.office import annotations_of, random_fault
 from tests.faults.seeded.owner_laws import BY_HAND, OwnerLaws
 from tests.faults.seeded.phase_laws import is_steady, needs_release
 from tests.faults.seeded.replicas import SingleReplica
 from tests.faults.seeded.test_seeded_laws import _seeds
+from tests.support.agent_host import commands
 from tests.support.site.lab import lab
 from tests.support.site.plain_node import PROGRAM
 from tests.support.site.scenario import NAMESPACE
@@ -52,6 +55,7 @@ class Evening:
         self.reclaim = {"awayFor": self.chance.choice(_AWAY_FOR), "keepAwake": self.chance.random() < 0.5}
         self.reclaim["requireAgent"] = self.chance.random() < 0.2
         self.reclaim["wakeUp"] = self.reclaim["keepAwake"]
+        self.reclaim["onUnlock"] = self.chance.random() < 0.5
         night.add(DESK, killIfCommands=[PROGRAM], reclaim=self.reclaim)
 
     async def happens(self, *events: Callable[[Evening], object]) -> None:
@@ -92,16 +96,8 @@ def owner_leaves(it: Evening) -> None:
     it.desk.owner_leaves()
 
 
-def owner_keeps(it: Evening) -> None:
-    it.desk.keep(it.chance.uniform(5, 300))
-
-
-def owner_cancels(it: Evening) -> None:
-    it.desk.keep(0)
-
-
 def agent_stops(it: Evening) -> None:
-    it.desk.runs = False
+    it.desk.stop_agent()
 
 
 def agent_starts(it: Evening) -> None:
@@ -109,7 +105,7 @@ def agent_starts(it: Evening) -> None:
 
 
 def old_agent_starts(it: Evening) -> None:
-    it.desk.start_agent(old=True)
+    it.desk.start_old_agent()
 
 
 def away_for_is_edited(it: Evening) -> None:
@@ -237,14 +233,16 @@ _THEMES = (
     (controller_is_down, status_is_lost, machine_is_created_again),
     (etcd_is_restored,),
     (drain_is_cancelled, drain_is_cancelled, pod_meets_the_owner),
+    *host_mishaps.THEMES,
 )
 
 
 async def _ends_well(it: Evening) -> None:
     """The owner works, and the machine rests. The owner leaves, and the desk is lent."""
     night, here, node = it.night, it.here, it.desk.node
-    for event in (pause_ends, agent_starts, owner_cancels, owner_comes):
+    for event in (pause_ends, agent_starts, owner_comes):
         event(it)
+    await owner_cancels(it)
     it.edit_reclaim(awayFor=it.reclaim.get("awayFor", _AWAY_FOR[0]))
     await night.until_calm()
     await night.until("the owner gets the desk", lambda: node.is_at(wanted=False))
@@ -267,7 +265,7 @@ async def _ends_well(it: Evening) -> None:
 async def _morning_comes(it: Evening) -> None:
     """The owner keeps the desk for a while, or the window ends."""
     if it.chance.random() < 0.5:
-        it.desk.keep(60)
+        commands.keep(it.desk.host, 60)
         await asyncio.sleep(60)
         await it.night.until("the desk is lent after its keeping", lambda: it.desk.node.is_open)
     else:
