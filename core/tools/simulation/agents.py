@@ -82,9 +82,8 @@ def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwn
         return reason_of_program("a listed program")
     if listed.triggers == (LOAD,):
         return BUSY
-    # Without `awayFor`, an agent reports an unlock only when it happens.
-    noticed = owner.arrived_at == now or WANTED_UNTIL in node.annotations
-    noticed |= is_closed(node) and keys.AWAY_FOR.on(node) is not None
+    # During a loan without `awayFor`, an agent reports an unlock only when it happens.
+    noticed = owner.arrived_at == now or is_closed(node) or keys.AWAY_FOR.on(node) is not None
     return reason_of_trigger(UNLOCK, "unlock") if noticed else ""
 
 
