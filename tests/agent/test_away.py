@@ -99,6 +99,7 @@ def test_kept_node_that_an_older_controller_lends_is_requested(tmp_path: Path) -
 
 def test_end_waits_for_a_node_but_not_for_one_of_cluster_api(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
+        scene.change(annotations={names.NODE_MACHINE: "desk-7"})
         missing = scene.api.faults.add(NO_NODE, times=None)
         scene.restart()
         for end, waiting in ((CANCELLED, None), (MORNING, MORNING)):

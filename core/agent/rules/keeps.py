@@ -75,7 +75,8 @@ def follow_node(state: AgentState, clocks: Clocks, written: WriteKeep | None = N
     until = undelivered_end(state, clocks)
     has_plain_node = keeping.has_plain_node or node.is_plain
     # A Node of Cluster API cannot be kept. A plain Node looks the same until its machine claims it.
-    is_void = until is not None and (until <= clocks.now or not has_plain_node)
+    may_be_plain = has_plain_node or node.claimed or not node.managed
+    is_void = until is not None and (until <= clocks.now or not may_be_plain)
     changed_meanwhile = written is not None and written.keep != keep
     if (node.is_plain or is_void) and not changed_meanwhile:
         keep = keep_on(node, keep, written=until is not None)
