@@ -44,7 +44,9 @@ class Scene:
     def facts(self) -> laws.Facts:
         life = self.life
         pods = [pod for pod in life.fake.pods if not pod.daemon]
-        has_node = states.may_touch(life.fake.node) if life.plain else life.lent
+        # The Node of a deleted Machine is left to Cluster API.
+        has_machine = life.fake.capi is not None and not life.fake.capi.metadata.deleting
+        has_node = states.may_touch(life.fake.node) if life.plain else has_machine
         return laws.Facts(
             node=self.host.cluster.body(),
             is_plain=life.plain,

@@ -13,10 +13,12 @@ _POD = in_cluster(desk.pod_arrives)
 _PODS_END = in_cluster(cluster.pods_end)
 _BUDGET = in_cluster(cluster.toggle_budget)
 _CONSENT = in_cluster(desk.toggle_consent)
+_REGISTERS = in_cluster(desk.node_registers_open)
 _LONG_WINDOW = at_once(_ACTIVE, in_cluster(cluster.ENDS_LATE))
 
 CLOSED = Start(("node", "unlock", "away", "longer", "awake", "wakes"))
 LENT = CLOSED.then(seconds_pass, seconds_pass, _LONG_WINDOW, seconds_pass, _POD)
+DRAINING = LENT.then(_BUDGET, _INACTIVE)
 WAITING = CLOSED.then(moves.toggle_unlock, _LONG_WINDOW)
 JUST_LEFT = WAITING.then(moves.toggle_unlock)
 WITH_TIMER = WAITING.then(_INACTIVE, in_cluster(cluster.OPENS_SOON), moves.toggle_unlock)
@@ -35,8 +37,13 @@ WORLDS = {
         ),
     ),
     "answers without consent": World(
-        {"lent": LENT, "kept": CLOSED.then(KEEP)},
-        (REQUEST, KEEP, _CONSENT, in_cluster(desk.node_registers_open), moves.agent_restarts),
+        {
+            "lent": LENT,
+            "draining": DRAINING,
+            "kept": CLOSED.then(KEEP),
+            "registered again": LENT.then(_REGISTERS),
+        },
+        (REQUEST, KEEP, _CONSENT, _REGISTERS, moves.agent_restarts),
     ),
     "requests without a network": World(
         {
@@ -80,7 +87,7 @@ WORLDS = {
             "closed": WITH_LOAD.then(_BUDGET),
             "closed, without awayFor": WITHOUT_AWAY_FOR.then(_BUDGET),
             "closed, paused": CLOSED.then(in_cluster(cluster.toggle_pause)),
-            "draining": LENT.then(_BUDGET, _INACTIVE),
+            "draining": DRAINING,
         },
         (
             *(moves.toggle_unlock, moves.toggle_owners_program, moves.toggle_load, _POD, _ACTIVE),
@@ -93,6 +100,9 @@ WORLDS = {
             *(*moves.BLINDNESS.values(), moves.events_are_lost, in_cluster(cluster.toggle_program)),
             *(moves.host_sleeps_briefly, moves.agent_restarts, moves.short_program_runs, _ACTIVE),
         ),
+    ),
+    "a Machine in a drain": World(
+        {"draining": MACHINE.then(_BUDGET, _INACTIVE)}, (REQUEST, moves.toggle_controller, moves.hours_pass)
     ),
     "a Machine of Cluster API": World(
         {"a Machine": MACHINE},
