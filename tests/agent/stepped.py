@@ -41,7 +41,8 @@ class HostClocks:
 
     def __init__(self, now: datetime | None = None) -> None:
         self.now = now or datetime.now(UTC)
-        self.uptime = self.awake = 1000.0
+        self.uptime = 1000.0
+        self.awake = 0.0
 
     def advance(self, seconds: float, *, asleep: bool = False) -> None:
         self.now += timedelta(seconds=seconds)
@@ -69,6 +70,8 @@ class SteppedAgent:
         self.telemetry = Telemetry(as_json=False, stream=self.log)
         self.supplies: list[dict[str, str]] = []
         self.exits: list[Exit] = []
+        self.flushed: list[tuple[str, AgentState | None]] = []
+        """Each queue for which the agent has waited, and its state then."""
         self._calls: deque = deque()
         self._local: deque = deque()
         self._clients: list[NodeClient] = []
@@ -202,7 +205,10 @@ class SteppedAgent:
 
     def _new_queue(self, name, perform, _send) -> SimpleNamespace:
         queue = self._calls if name == "node" else self._local
-        return SimpleNamespace(put=lambda action: queue.append((action, perform)), flush=lambda _: None)
+        return SimpleNamespace(
+            put=lambda action: queue.append((action, perform)),
+            flush=lambda _: self.flushed.append((name, self.state if hasattr(self, "daemon") else None)),
+        )
 
     def _new_client(self) -> NodeClient:
         self._clients.append(

@@ -2,6 +2,7 @@
 
 from pathlib import Path
 
+from fivespot.agent.daemon.desk_user import DeskUser
 from fivespot.core.instant import format_instant
 from fivespot.core.names import AGENT_LABEL, KEPT_UNTIL, RECLAIM_REASON
 from fivespot.core.protocol.request import KEEP_REASON
@@ -43,7 +44,7 @@ def test_only_allowed_users_request_the_host(tmp_path: Path, logind: Logind) -> 
             assert not await says(scene, question, "Only root and members", 7)
         assert not await says(scene, "keep 99999999999", "more than a week")
         assert not await says(scene, "keep", "does not know this command")
-        assert scene.patches() == 0
+        assert (scene.patches(), scene.stepped.log.getvalue().count("uid=7")) == (0, 3)
         for ids in ((0,), (logind.uid,), (7, 5200)):
             lend(scene, 3600)
             assert await says(scene, "request", "The cluster has your request", *ids)
@@ -99,3 +100,31 @@ def test_node_that_registers_again_hides_no_keep(tmp_path: Path) -> None:
             assert await says(scene, "status", text)
 
     run(story, tmp_path)
+
+
+def test_answer_waits_until_the_keep_is_stored(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene)
+        await scene.ask(KEEP)
+        assert {name for name, state in scene.stepped.flushed if state and state.keeping.keep} == {
+            "files",
+            "log",
+        }
+
+    run(story, tmp_path)
+
+
+def test_end_that_was_just_removed_overrules_no_user(tmp_path: Path, logind: Logind) -> None:
+    async def story(scene: Scene) -> None:
+        logind.log_in("desk")
+        close(scene)
+        await scene.ask(KEEP)
+        close(scene)
+        assert await says(scene, f"keep {MORNING.timestamp() - 60:.0f}", "You keep it", logind.uid)
+
+    run(story, tmp_path)
+
+
+def test_silent_logind_names_no_user(logind: Logind) -> None:
+    logind.hangs = True
+    assert DeskUser().has_uid(logind.uid, 0.01) is None

@@ -6,20 +6,18 @@ import io
 from contextlib import closing
 from pathlib import Path
 
-import pytest
-
 from fivespot.agent.config.cluster import configurations
 from fivespot.agent.kube.access import find_access
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.agent.nodes import Scene, run
+from tests.agent.stepped import STEAM
 from tests.support.controlplane.waiting import wait_until
 from tests.support.faultyapi.faults import Answer
 
 NAME = "reclaim-agent-desk-7"
 
 
-@pytest.mark.quick(0)
 def test_valid_configuration_is_used_and_others_are_reported(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         log = io.StringIO()
@@ -58,5 +56,27 @@ def test_valid_configuration_is_used_and_others_are_reported(tmp_path: Path) -> 
             assert await asyncio.to_thread(next, changes) == b'match_commands = ["steam"]'
             assert "ConfigMap failed" in telemetry.readiness()[1], "the installer also repairs in an outage"
         assert log.getvalue().count("warning spec.reclaim.ownerFirst has no effect") == 1
+
+    run(story, tmp_path)
+
+
+def test_agent_in_a_pod_starts_offline_and_follows(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        scene.api.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
+        scene.api.create(
+            "v1",
+            "configmaps",
+            {"metadata": {"name": NAME}, "data": {"reclaim.toml": STEAM}},
+            SYSTEM_NAMESPACE,
+        )
+        scene.stepped.start_program(7, b"java")
+        outage = scene.api.faults.add(Answer(503), times=None)
+        with scene.agent(
+            'match_commands = ["java"]', "--from-cluster", "--poll", f"--proc-root={tmp_path}/processes"
+        ) as watching:
+            await asyncio.to_thread(watching.expect, "java runs")
+            outage.remove()
+            await asyncio.to_thread(watching.expect, "read /")
+        assert (tmp_path / "reclaim.toml").read_text() == STEAM
 
     run(story, tmp_path)

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import os
+import shutil
 import subprocess
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -24,6 +25,7 @@ from fivespot.core.names import AGENT_CONFIG
 from tests.adapters.node.test_weights import GROUPS, V2, mounted
 from tests.agent.nodes import Scene, run
 from tests.agent.running import AGENT
+from tests.agent.stepped import SteppedAgent
 from tests.agent.test_away import MORNING
 from tests.agent.test_owner_commands import ask
 
@@ -202,3 +204,11 @@ def test_agent_starts_beside_damaged_files(tmp_path: Path, damage: str) -> None:
             assert (await asyncio.to_thread(ask, "status", socket))[0] == 0
 
     run(story, tmp_path)
+
+
+def test_failed_write_loses_no_request(tmp_path: Path) -> None:
+    agent = SteppedAgent(tmp_path / "removed")
+    shutil.rmtree(agent.folder)
+    agent.keep(MORNING)
+    assert (agent.loan.undelivered, agent.loan.waiting_until) == (True, MORNING)
+    assert agent.log.getvalue().count("warning a restart of the agent") == 2

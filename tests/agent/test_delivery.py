@@ -217,7 +217,7 @@ def test_match_after_a_boot_waits_for_the_kubelet(
     run(story, tmp_path, host=HostIdentity(machine_id="m1", boot_id="b2"))
 
 
-@pytest.mark.quick(0)
+@pytest.mark.quick(1)
 @pytest.mark.parametrize("stored", [False, True])
 def test_silent_connection_is_replaced_in_the_same_pass(tmp_path: Path, stored: bool) -> None:
     async def story(scene: Scene) -> None:

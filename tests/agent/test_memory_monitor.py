@@ -6,9 +6,13 @@ from fivespot.adapters.node.originals import kernel_text
 from fivespot.adapters.node.weights import SHORTAGE
 from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME, OwnPods, own_pods_in
 from tests.agent.nodes import Scene, run
+from tests.agent.stepped import SteppedAgent
 from tests.agent.test_away import words
 from tests.agent.test_closed_node import close, lend, until
 from tests.agent.test_owner_commands import ask
+from tests.agent.test_watcher import LENT
+from tests.core.agent.owner.test_presence import CLOSED
+from tests.support.controlplane.waiting import wait_until
 
 
 def add_pod(scene: Scene, node: str, kind: str) -> str:
@@ -37,3 +41,29 @@ def test_agent_and_unit_share_pods_and_shortage(tmp_path: Path) -> None:
             assert own_pods_in(kernel_text(file)).uids == own
 
     run(story, tmp_path)
+
+
+def test_owner_is_first_only_while_the_unit_says_so(tmp_path: Path) -> None:
+    agent = SteppedAgent(tmp_path)
+    mark = tmp_path / "owner-first/in-force"
+    for change, is_first in ((mark.parent.mkdir, False), (mark.touch, True), (mark.unlink, False)):
+        change()
+        agent.watch(20, every=10)
+        assert agent.state.scans.result.owner_first is is_first
+
+
+def test_unit_and_heartbeat_need_no_list_of_pods(tmp_path: Path) -> None:
+    (tmp_path / "owner-first").mkdir()
+    agent = SteppedAgent(tmp_path)
+    agent.reads(LENT)
+    agent.check()
+    wait_until(
+        lambda: "own pods failed" in agent.telemetry.readiness()[1], seconds=20, what="the list", every=0.005
+    )
+    (tmp_path / "owner-first" / SHORTAGE).write_text("memory-short")
+    agent.check()
+    assert agent.state.heartbeats.shortage == "memory-short"
+    agent.reads(CLOSED)
+    agent.check()
+    file = tmp_path / "own-pods.json"
+    wait_until(lambda: own_pods_in(kernel_text(file)).closed, seconds=20, what="the file", every=0.005)

@@ -44,6 +44,7 @@ def test_only_the_flag_of_the_command_means_following() -> None:
 def test_copy_has_the_last_usable_list(tmp_path: Path) -> None:
     agent = SteppedAgent(tmp_path, listed=None)
     for text, problem, programs in (
+        (STEAM, "configuration ok", ("steam",)),
         (JAVA, "configuration ok", ("java",)),
         ("programs = [", f"{AGENT_CONFIG} of the Node is refused (line 1", ("java",)),
         ("", "no list yet", ()),
@@ -52,6 +53,7 @@ def test_copy_has_the_last_usable_list(tmp_path: Path) -> None:
         restarted = SteppedAgent(tmp_path, listed=None)
         assert problem in agent.telemetry.readiness()[1]
         assert agent.state.scans.config.looks_for == restarted.state.scans.config.looks_for == programs
+    assert not (tmp_path / "state/reclaim.toml").exists()
 
 
 def test_list_works_without_a_copy(tmp_path: Path) -> None:

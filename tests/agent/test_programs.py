@@ -258,3 +258,83 @@ def test_launcher_follows_a_new_list(proc: Path, entries: list[str], *, counts: 
     host.programs.use(config_from(origins(entries)))
     host.programs.report_again()
     assert (host.scan(), host.programs.any_runs()) == (["Rscript"] * counts, counts)
+
+
+def aged(proc: Path, *entries: str) -> Host:
+    """Return a host with more old processes than a regular scan reads. It reads none above 60 next."""
+    for pid in range(10, 106):
+        if not (proc / str(pid)).exists():
+            start(proc, pid, "idle")
+    host = Host(proc, *entries)
+    host.scan()
+    host.scan()
+    return host
+
+
+def test_regular_scan_takes_over_the_rest_of_a_whole_one(proc: Path) -> None:
+    start(proc, 30, "java")
+    host = aged(proc, "steam")
+    host.programs.use(config_from(origins(["java"])))
+    host.programs.begin_scan(whole=True)
+    host.programs.begin_scan(whole=False)
+    assert host.finish() == ["java"]
+
+
+def test_regular_scan_reads_matches_and_doubts_again(proc: Path) -> None:
+    start(proc, 90, "steam")
+    start(proc, 91, "java", hangs="cmdline")
+    host = aged(proc, "steam", "pricer")
+    start(proc, 91, "python pricer")
+    host.programs.report_again()
+    host.programs.begin_scan(whole=False)
+    assert sorted(host.finish()) == ["pricer", "steam"]
+
+
+def test_late_read_is_matched_with_the_new_list(proc: Path) -> None:
+    start(proc, 7, "java", hangs="cgroup")
+    host = Host(proc, "java", "steam")
+    host.programs.examine(7, announced=True)
+    host.programs.use(config_from(origins(["steam"])))
+    (proc / "7/cgroup").write_bytes(b"0::/\n")
+    start(proc, 7, "steam")
+    assert host.finish() == ["steam"]
+
+
+def test_late_miss_forgets_no_newer_match(proc: Path) -> None:
+    start(proc, 7, "sh", hangs="cmdline")
+    host = Host(proc, "steam")
+    host.programs.examine(7, announced=True)
+    with (proc / "7/cmdline").open("wb") as arguments:
+        start(proc, 7, "steam")
+        host.programs.examine(7, announced=True)
+        arguments.write(b"sh\0")
+    assert (host.finish(), host.programs.any_runs()) == (["steam"], True)
+
+
+def test_new_process_with_an_old_pid_is_reported(proc: Path) -> None:
+    start(proc, 7, "steam")
+    host = Host(proc, "steam")
+    host.scan()
+    (proc / "7/stat").write_bytes((proc / "7/stat").read_bytes().replace(b" 70 ", b" 71 "))
+    assert (host.scan(), host.programs.any_runs()) == (["steam"], True)
+
+
+def test_end_of_one_program_hides_no_other(proc: Path) -> None:
+    for pid in (7, 8, 9):
+        start(proc, pid, "steam")
+    host = Host(proc, "steam")
+    host.scan()
+    for pid, runs in ((9, True), (7, True), (8, False)):
+        shutil.rmtree(proc / str(pid))
+        assert host.programs.any_runs() is runs
+
+
+def test_exception_that_has_ended_spares_no_hang(proc: Path) -> None:
+    start(proc, 7, "java GradleDaemon")
+    host = Host(proc, "java", "except:GradleDaemon")
+    host.scan()
+    start(proc, 7, "java")
+    host.scan()
+    hang(proc / "7/cmdline")
+    host.programs.report_again()
+    assert host.scan() == ["java"]

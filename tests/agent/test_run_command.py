@@ -2,17 +2,20 @@
 
 import asyncio
 import signal
+import socket
 import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 
-from fivespot.core.names import RECLAIM_REASON
+from fivespot.adapters.node.local_socket import listen
+from fivespot.core.names import ON_LOAD, RECLAIM_REASON
 from tests.adapters.node.started import program, running, unique
 from tests.agent.nodes import Scene, run
 from tests.agent.running import AGENT, agent
 from tests.agent.stepped import STEAM
-from tests.agent.test_closed_node import until
+from tests.agent.test_closed_node import close, until
 from tests.support.faultyapi.faults import Answer, Silence
 
 
@@ -56,7 +59,7 @@ def test_once_reports_a_match_by_its_exit_status(tmp_path: Path) -> None:
         assert command(*once).returncode == 0
 
 
-@pytest.mark.quick(0)
+@pytest.mark.quick(1)
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
 def test_signal_ends_the_agent_in_order(tmp_path: Path, number: signal.Signals) -> None:
     config = tmp_path / "reclaim.toml"
@@ -117,7 +120,6 @@ def test_once_requests_only_the_node_of_this_host(tmp_path: Path) -> None:
     run(story, tmp_path)
 
 
-@pytest.mark.quick(0)
 def test_interrupted_once_claims_no_request(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         scene.api.faults.add(Silence(), times=None)
@@ -145,3 +147,41 @@ def test_next_process_delivers_a_request_by_itself(tmp_path: Path) -> None:
             await until(lambda: RECLAIM_REASON in scene.annotations())
 
     run(story, tmp_path)
+
+
+def test_second_agent_leaves_the_waiting_requests_alone(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        scene.stepped.start_program(8)
+        scene.api.faults.add(Answer(503), times=None)
+        options = ("--poll", f"--proc-root={tmp_path}/processes", f"--socket={tmp_path}/s")
+        with listen(tmp_path / "s"), scene.agent(STEAM, *options) as watching:
+            for line in ("are not available", "steam runs"):
+                await asyncio.to_thread(watching.expect, line)
+        assert ((tmp_path / "s").exists(), (tmp_path / "s.waiting").exists()) == (True, False)
+
+    run(story, tmp_path)
+
+
+def test_service_reports_its_start_and_reads_its_groups(tmp_path: Path, monkeypatch) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene, **{ON_LOAD: "1"})
+        with scene.agent(STEAM, "--poll", "--load-cgroups=no-such.slice") as watching:
+            await asyncio.to_thread(watching.expect, "no-such.slice")
+        assert systemd.recv(99, socket.MSG_DONTWAIT) == b"READY=1"
+
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+        systemd.bind(str(tmp_path / "n"))
+        monkeypatch.setenv("NOTIFY_SOCKET", str(tmp_path / "n"))
+        run(story, tmp_path)
+
+
+def test_failure_of_any_thread_ends_the_agent(tmp_path: Path) -> None:
+    write(config := tmp_path / "reclaim.toml", unique())
+    code = (
+        "import signal, threading; from fivespot.agent.main import main; "
+        "signal.signal(signal.SIGUSR2, lambda *_: threading.Thread(target=lambda: 1 / 0).start()); main()"
+    )
+    with agent(config, "--poll", program=(sys.executable, "-c", code)) as watching:
+        watching.expect("detector poll")
+        watching.process.send_signal(signal.SIGUSR2)
+        assert watching.process.wait(240) == 1

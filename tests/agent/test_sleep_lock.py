@@ -8,6 +8,8 @@ from pathlib import Path
 import attrs
 import pytest
 
+from fivespot.agent.daemon.effects.sleep_lock import LockHolder
+from fivespot.core.agent.actions import ReadPower
 from fivespot.core.agent.events import HostRequested
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.keeping import CANCELLED
@@ -34,7 +36,8 @@ class Laptop(SteppedAgent):
     def at(self, seconds: int, node: NodeState | None = LENT) -> Sleep:
         """Set the wall clock to so many seconds from NOW, and let the agent read this Node."""
         at = NOW + timedelta(seconds=seconds * 1.001)
-        self.clock.advance(max(6, (at - self.clock.now).total_seconds()), asleep=True)
+        self.clock.advance(6)
+        self.clock.advance(max(0, (at - self.clock.now).total_seconds()), asleep=True)
         self.clock.now = at
         self.reads(node)
         self.check()
@@ -218,3 +221,14 @@ def test_timer_of_an_earlier_agent_is_removed(logind: Logind, laptop: Laptop) ->
     logind.timer = "left over"
     laptop.at(5, WANTED)
     assert logind.timer == ""
+
+
+def test_unread_sessions_are_not_taken_for_none(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path=/nonexistent")
+    assert "logind cannot be reached" in LockHolder().perform(ReadPower(with_sessions=True)).problem
+
+
+def test_new_lock_begins_before_the_old_one_ends(logind: Logind, laptop: Laptop) -> None:
+    laptop.at(-5, WANTED)
+    laptop.at(0)
+    assert logind.most_locks == 2

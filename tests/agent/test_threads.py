@@ -5,7 +5,9 @@ import sys
 import threading
 from contextlib import suppress
 from pathlib import Path
-from queue import SimpleQueue
+from types import SimpleNamespace
+
+import pytest
 
 from fivespot.agent.daemon.effects.action_queue import ActionQueue
 from fivespot.agent.daemon.monitors.clock import send_ticks
@@ -35,19 +37,34 @@ def test_tick_comes_at_the_scheduled_time(tmp_path: Path) -> None:
         if action == ReadNode():
             raise InterruptedError
 
-    def clocks():
-        agent.clock.advance(1)
-        scheduled.put(ScheduleTick(due_at))
-        return agent.clock()
+    def next_time(timeout: float) -> ScheduleTick:
+        """Wait on the host's clock."""
+        if agent.daemon._ticks.empty():
+            agent.clock.advance(timeout)
+        return agent.daemon._ticks.get_nowait()
 
     agent = SteppedAgent(tmp_path)
     agent.reads(CLOSED)
-    due_at = agent.state.sync.tick_at
-    scheduled = SimpleQueue()
     agent.clock.advance(5)
     with suppress(InterruptedError):
-        send_ticks(Store(agent.state, enqueue, clocks), scheduled)
-    assert due_at <= agent.clock.uptime < due_at + 3
+        send_ticks(Store(agent.state, enqueue, agent.clock), SimpleNamespace(get=next_time))
+    assert agent.clock.uptime == pytest.approx(agent.state.sync.tick_at)
+
+
+def test_actions_are_enqueued_before_the_next_step(tmp_path: Path) -> None:
+    def enqueue(action) -> None:
+        if action == ReadNode():
+            other.start()
+            other.join(0.05)
+        order.append(type(action))
+
+    agent = SteppedAgent(tmp_path)
+    order = []
+    store = Store(agent.state, enqueue, agent.clock)
+    other = threading.Thread(target=store.send, args=[NodeRead("desk-7", CLOSED)])
+    store.send(Tick())
+    other.join()
+    assert order[0] is ReadNode
 
 
 def test_user_waits_for_a_read_after_the_question(tmp_path: Path) -> None:

@@ -1,15 +1,21 @@
 """What the agent concludes from the processes, the sessions and the load of its host."""
 
+import os
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from types import SimpleNamespace
 
 import attrs
 import pytest
 
+from fivespot.adapters.node.detector import Choice, Detector
 from fivespot.adapters.node.proc_files import LIMIT_OLD
 from fivespot.adapters.node.workers import waiting
-from fivespot.core.agent.events import ExecsLost, Unlocked
+from fivespot.agent.config.file import ListFile
+from fivespot.core.agent.events import Unlocked
+from fivespot.core.agent.matching.proc_events import EventsLost
 from fivespot.core.agent.owner.load import BUSY
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.owner.sessions import UNLOCK, UNLOCKED
@@ -50,6 +56,77 @@ def checks_until(agent: SteppedAgent, condition) -> None:
     wait_until(lambda: agent.check() or condition(), seconds=20, what="the agent's reading", every=0.005)
 
 
+def lose_events(agent: SteppedAgent) -> None:
+    """Replay an overflow of the kernel's buffer. A real one takes root, and 60,000 events."""
+
+    def wait(_timeout: float) -> None:
+        raise EventsLost
+
+    agent.daemon.watcher._detector = Detector(Choice.NETLINK, "", SimpleNamespace(wait=wait))
+    agent.daemon.watcher.poll()
+
+
+def test_program_among_lost_events_is_found(agent: SteppedAgent) -> None:
+    agent.start_program(8)
+    lose_events(agent)
+    agent.daemon.watcher.finish_scan()
+    assert (reasons(agent), agent.telemetry.overflows) == (["process-match: steam"], 1)
+
+
+def test_program_on_a_closed_node_is_reported_by_each_scan(agent: SteppedAgent) -> None:
+    """A loan may have begun since the last read."""
+    agent.start_program(8)
+    agent.watch(35, every=5)
+    assert (len(reasons(agent)), agent.telemetry.matches) == (2, 0)
+
+
+def test_only_a_finished_scan_counts(tmp_path: Path) -> None:
+    agent = SteppedAgent(tmp_path)
+    agent.start_program(8)
+    hang(pipe := tmp_path / "processes/8/cgroup")
+    agent.daemon.watcher.check()
+    for _ in range(4):
+        agent.daemon.watcher.poll()
+    try:
+        assert scan_result(agent.state, agent.clock()) is None
+    finally:
+        wait_until(
+            lambda: release(pipe) or agent.daemon.watcher.poll() or agent.state.scans.result,
+            seconds=60,
+            what="the scan",
+            every=0,
+        )
+
+
+def test_list_can_be_changed_back(agent: SteppedAgent) -> None:
+    for name in ("java", "steam"):
+        agent.edit_list(f'match_commands = ["{name}"]')
+        agent.check()
+    agent.start_program(8)
+    agent.watch(20, every=10)
+    assert reasons(agent) == ["process-match: steam"]
+
+
+def test_new_poll_interval_is_used(agent: SteppedAgent) -> None:
+    agent.edit_list('match_commands = ["steam"]\npoll_interval_ms = 50')
+    agent.check()
+    assert agent.daemon.watcher._detector.source._interval == 0.05
+
+
+def test_edit_during_a_read_of_the_list_is_noticed(tmp_path: Path) -> None:
+    os.mkfifo(path := tmp_path / "list")
+    file = ListFile(str(path))
+    with ThreadPoolExecutor() as pool:
+        pool.submit(file.load)
+        with path.open("w") as pipe:
+            pipe.write(ON_UNLOCK)
+            path.unlink()
+            path.write_text("on_load = true")
+    assert file.has_changed()
+    file.load()
+    assert not file.has_changed()
+
+
 def test_short_program_restarts_the_absence(agent: SteppedAgent) -> None:
     agent.start_program(8)
     wait_until(lambda: agent.daemon.watcher.poll() or reasons(agent), seconds=20, what="the match", every=0)
@@ -66,7 +143,7 @@ def test_owner_is_there_while_a_program_runs(agent: SteppedAgent) -> None:
 
 def test_gap_in_the_watch_restarts_the_absence(agent: SteppedAgent, subtests: pytest.Subtests) -> None:
     for name, gap in (
-        ("lost events", lambda: agent.send(ExecsLost())),
+        ("lost events", lambda: lose_events(agent)),
         ("a new list", lambda: agent.edit_list('match_commands = ["java"]')),
         ("a hang", lambda: agent.clock.advance(11)),
         ("a suspend", lambda: agent.clock.advance(31, asleep=True)),
@@ -181,8 +258,11 @@ def test_lost_bus_is_no_absence(tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
         agent = SteppedAgent(tmp_path, listed=ON_UNLOCK)
         checks_until(agent, lambda: not agent.loan.signs)
     checks_until(agent, lambda: "logind cannot be reached" in status(agent))
-    agent.close()
     assert (agent.loan.signs, "logind failed" in agent.telemetry.readiness()[1]) == ({Sign.UNKNOWN}, True)
+    with tempfile.TemporaryDirectory() as folder, replayed_logind(Path(folder)) as logind:
+        monkeypatch.setenv("DBUS_SYSTEM_BUS_ADDRESS", logind.address)
+        checks_until(agent, lambda: not agent.loan.signs)
+        agent.close()
 
 
 def test_limit_on_the_node_turns_the_load_on_for_any_list(agent: SteppedAgent) -> None:

@@ -45,6 +45,7 @@ class Logind:
         """The calendar time of systemd's timer; empty without one."""
         self.has_alarm_clock = True
         self.refuses_locks = False
+        self.most_locks = 0
         self.uid, self.hangs = 1000, False
         self.obeys_only_root = False
         """Whether the caller of `SetLockedHint` is refused, as the agent in a pod is."""
@@ -213,6 +214,7 @@ class Logind:
             case "Inhibit", (*_, mode) if not self.refuses_locks:
                 ours, theirs = os.pipe()
                 self._locks[ours] = mode
+                self.most_locks = max(self.most_locks, len(self.modes))
                 reply("h", (theirs,))
                 os.close(theirs)
             case "SuspendWithFlags", (1,) if self.suspend():

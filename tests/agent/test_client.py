@@ -1,0 +1,63 @@
+"""The agent's connection, and what a failed call becomes."""
+
+import asyncio
+import functools
+import io
+from contextlib import closing, suppress
+from datetime import timedelta
+from pathlib import Path
+
+from fivespot.adapters.kube.client.errors import ApiError
+from fivespot.agent.kube.access import find_access
+from fivespot.agent.kube.client import NodeClient, _node
+from tests.agent.nodes import Scene, run
+from tests.agent.test_closed_node import lend
+from tests.support.faultyapi.faults import Answer
+
+
+def test_only_a_failure_opens_a_new_connection(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        def socket_after_read() -> object:
+            with suppress(ApiError):
+                client.read()
+            return client._connection and client._connection.sock
+
+        with closing(NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))) as client:
+            first = await asyncio.to_thread(socket_after_read)
+            scene.api.faults.add(Answer(409, "Conflict"))
+            assert await asyncio.to_thread(socket_after_read) is first
+            assert first.gettimeout() == 1, "after a suspend, an open connection is dead"
+            scene.api.faults.add(Answer(401))
+            assert (await asyncio.to_thread(socket_after_read), first.fileno()) == (None, -1)
+            await asyncio.to_thread(client.patch, {"metadata": {"labels": {"a": "b"}}})
+            assert client._connection.sock.gettimeout() > 30, "a webhook may take that long"
+
+    run(story, tmp_path)
+
+
+def test_missing_credentials_are_no_deleted_node(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        scene.kubeconfig.unlink()
+        await scene.sync()
+        scene.stepped.check()
+        assert ("kubeconfig cannot be read" in scene.stepped.loan.absence, scene.stepped.exits) == (True, [])
+
+    run(story, tmp_path, while_labelled=True)
+
+
+def test_late_request_has_the_time_of_its_match(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        lend(scene, 7200)
+        scene.clock.now -= timedelta(hours=1)
+        scene.stepped.submit("process-match: java")
+        scene.clock.advance(3600)
+        await scene.sync()
+        assert scene.stepped.loan.overdue_since == scene.stepped.loan.match.at.replace(microsecond=0)
+
+    run(story, tmp_path)
+
+
+def test_node_is_read_with_the_time_of_its_server() -> None:
+    response = io.BytesIO(b'{"metadata": {"uid": "u", "resourceVersion": "1"}}')
+    response.headers = {"Date": "Tue, 01 Jan 2999 00:00:00 GMT"}
+    assert _node(response).skew > timedelta(days=365)

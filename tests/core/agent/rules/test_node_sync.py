@@ -1,0 +1,81 @@
+"""The order and the times of the agent's calls, and what it concludes from their results."""
+
+import attrs
+import pytest
+
+from fivespot.core.agent.actions import Exit, FindKubernetes, Log, ReadNode, SetTimer, SleepCall, WriteRequest
+from fivespot.core.agent.events import KubernetesSearched, Matched, NodeMissing, Tick
+from fivespot.core.agent.node import HostIdentity
+from fivespot.core.agent.rules.requests import expects_request
+from fivespot.core.agent.view import is_fresh, loan_of
+from tests.core.agent.owner.test_presence import CLOSED, NOW
+from tests.core.agent.rules.steps import CONFLICT, HOUR, LENT, OUTAGE, REFUSED, Steps
+
+JAVA = Matched("java", "/bin/java")
+REQUESTED = attrs.evolve(LENT, requested=True, reason="java")
+
+
+def test_dry_run_calls_no_server() -> None:
+    agent = Steps(dry_run=True).send(JAVA)
+    assert (agent.call, agent.problems("node"), expects_request(agent.state)) == (None, [], True)
+
+
+def test_unread_node_is_no_all_clear() -> None:
+    assert Steps().problems("node") == [Steps().loan.problem] == ["Node desk-7 has not been read yet"]
+
+
+def test_error_lasts_until_the_request_is_written() -> None:
+    agent = Steps().answer(LENT).send(JAVA).answer(REFUSED).wait(1)
+    assert agent.call == ReadNode()
+    assert agent.answer(LENT).loan.problem == REFUSED.message
+    assert agent.answer(REQUESTED).loan.problem == ""
+
+
+@pytest.mark.parametrize(("failure", "fresh"), [(CONFLICT, False), (OUTAGE, True)])
+def test_user_waits_for_the_retry_after_a_conflict(failure, fresh: bool) -> None:
+    assert is_fresh(Steps().send(JAVA).answer(LENT, failure).state, 0) is fresh
+
+
+def test_match_during_a_read_gets_a_read_of_its_own() -> None:
+    agent = Steps().send(Tick(), JAVA).answer(CLOSED, LENT)
+    assert isinstance(agent.call, WriteRequest)
+
+
+def test_match_after_a_boot_is_retried_soon() -> None:
+    assert Steps(host=HostIdentity(boot_id="new")).send(JAVA).answer(LENT).next_sync_in == 0.1
+
+
+@pytest.mark.parametrize(
+    ("node", "own"), [(REQUESTED, True), (LENT, False), (attrs.evolve(REQUESTED, reason="x"), False)]
+)
+def test_request_with_a_lost_response_is_counted_once(node, own: bool) -> None:
+    agent = Steps().answer(LENT).send(JAVA).answer(OUTAGE, node, node)
+    assert sum(it.requests for it in agent.take(Log)) == own
+    assert loan_of(agent.state, agent.clock(), agent.clock.uptime).just_requested is own
+    assert not loan_of(agent.state, agent.clock(), agent.clock.uptime + 5).just_requested
+
+
+def test_owner_sees_the_cause_of_the_request() -> None:
+    agent = Steps().answer(LENT).send(JAVA, Matched("later"))
+    assert agent.loan.match.executable == "/bin/java"
+    assert Steps(waiting=agent.state.requests.waiting).loan.match.reason == "java"
+    assert agent.answer(REQUESTED, REQUESTED).send(Matched("later")).loan.match.reason == "java"
+    assert agent.answer(CLOSED).send(Matched("by day")).loan.match.reason == "by day"
+    agent.answer(OUTAGE).wait(7200).send(JAVA).answer(OUTAGE, LENT, REQUESTED)
+    assert agent.loan.match.reason == "java", "the first match is older than the loan"
+
+
+def test_host_outside_a_cluster_has_no_deleted_node() -> None:
+    not_joined = NodeMissing("desk-7", "no kubeconfig")
+    agent = Steps(while_labelled=True).answer(not_joined).scan()
+    assert (agent.loan.absence, agent.take(FindKubernetes)) == ("no kubeconfig", [])
+    assert not expects_request(agent.state)
+    agent.answer(NodeMissing("desk-7"), not_joined).scan().scan()
+    assert len(agent.take(FindKubernetes)) == 1
+    agent.answer(LENT).scan().send(KubernetesSearched())
+    assert agent.take(Exit) == [], "the Node is back"
+
+
+def test_single_run_leaves_no_lock_and_no_timer() -> None:
+    agent = Steps(once=True).answer(attrs.evolve(LENT, awake_until=NOW + HOUR, wake_at=NOW + HOUR))
+    assert agent.wait(60).wait(60).take(SleepCall | SetTimer | Exit) == []
