@@ -43,6 +43,7 @@ def test_only_allowed_users_request_the_host(tmp_path: Path, logind: Logind) -> 
         for question in ("request", KEEP, "cancel"):
             assert not await says(scene, question, "Only root and members", 7)
         assert not await says(scene, "keep 99999999999", "more than a week")
+        assert not await says(scene, "keep 1", "has passed")
         assert not await says(scene, "keep", "does not know this command")
         assert (scene.patches(), scene.stepped.log.getvalue().count("uid=7")) == (0, 3)
         for ids in ((0,), (logind.uid,), (7, 5200)):
@@ -82,6 +83,7 @@ def test_host_without_a_node_is_kept_only_if_it_was(tmp_path: Path) -> None:
         assert KEPT_UNTIL not in scene.annotations()
         await scene.ask(KEEP)
         scene.api.faults.add(NO_NODE, times=None)
+        assert await says(scene, "status", "You keep it until")
         assert not await says(scene, KEEP, "The agent keeps trying")
         scene.stepped.start_program(7, b"kubelet")
         assert await says(scene, "status", "probably lent: Kubernetes runs")

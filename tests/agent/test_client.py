@@ -4,14 +4,20 @@ import asyncio
 import functools
 import io
 from contextlib import closing, suppress
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-from fivespot.adapters.kube.client.errors import ApiError
+import pytest
+
+from fivespot.adapters.kube.client.errors import ApiError, Conflict
 from fivespot.agent.kube.access import find_access
 from fivespot.agent.kube.client import NodeClient, _node
+from fivespot.core.agent.node import NodeState
+from fivespot.core.names import AGENT_HEARTBEAT
+from fivespot.core.protocol.heartbeat import Heartbeat
 from tests.agent.nodes import Scene, run
-from tests.agent.test_closed_node import lend
+from tests.agent.test_away import MORNING
+from tests.agent.test_closed_node import close, lend
 from tests.support.faultyapi.faults import Answer
 
 
@@ -61,3 +67,27 @@ def test_node_is_read_with_the_time_of_its_server() -> None:
     response = io.BytesIO(b'{"metadata": {"uid": "u", "resourceVersion": "1"}}')
     response.headers = {"Date": "Tue, 01 Jan 2999 00:00:00 GMT"}
     assert _node(response).skew > timedelta(days=365)
+
+
+@pytest.mark.parametrize("is_plain", [False, True])
+def test_changed_node_refuses_what_depends_on_its_loan(tmp_path: Path, is_plain: bool) -> None:
+    def try_writes(client: NodeClient, node: NodeState) -> None:
+        now = datetime.now(UTC)
+        for write, value in (
+            (client.request_reclaim, "java"),
+            (client.keep, MORNING),
+            (client.renew_heartbeat, Heartbeat(digest="a")),
+        ):
+            with suppress(Conflict):
+                write(node, value, now)
+
+    async def story(scene: Scene) -> None:
+        if is_plain:
+            close(scene)
+        await scene.sync()
+        scene.change()
+        with closing(NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))) as client:
+            await asyncio.to_thread(try_writes, client, scene.stepped.state.node)
+        assert set(scene.annotations()) == (set() if is_plain else {AGENT_HEARTBEAT})
+
+    run(story, tmp_path)

@@ -6,12 +6,14 @@ import io
 from contextlib import closing
 from pathlib import Path
 
-from fivespot.agent.config.cluster import configurations
+from fivespot.agent.config.cluster import HostSetup, configurations, host_setups
 from fivespot.agent.kube.access import find_access
 from fivespot.agent.telemetry import Telemetry
+from fivespot.core.agent.config.config_map import data_for
 from fivespot.core.names import SYSTEM_NAMESPACE
 from tests.agent.nodes import Scene, run
 from tests.agent.stepped import STEAM
+from tests.agent.test_closed_node import until
 from tests.support.controlplane.waiting import wait_until
 from tests.support.faultyapi.faults import Answer
 
@@ -78,5 +80,27 @@ def test_agent_in_a_pod_starts_offline_and_follows(tmp_path: Path) -> None:
             outage.remove()
             await asyncio.to_thread(watching.expect, "read /")
         assert (tmp_path / "reclaim.toml").read_text() == STEAM
+
+    run(story, tmp_path)
+
+
+def test_deleted_configuration_is_not_installed_again(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        def write(**data: str) -> None:
+            scene.api.world.store.put("configmaps", (SYSTEM_NAMESPACE, NAME), {**created, "data": data})
+
+        scene.api.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
+        created = scene.api.create("v1", "configmaps", {"metadata": {"name": NAME}}, SYSTEM_NAMESPACE)
+        telemetry = scene.stepped.telemetry
+        with closing(
+            host_setups(functools.partial(find_access, str(scene.kubeconfig)), "desk-7", telemetry)
+        ) as setups:
+            write(**data_for(narrow := 'programs = ["exact:java"]\non_unlock = true\n'))
+            assert await asyncio.to_thread(next, setups) == HostSetup(narrow.encode(), owner_first=False)
+            write()
+            second = asyncio.ensure_future(asyncio.to_thread(next, setups))
+            await until(lambda: "has no key" in telemetry.readiness()[1])
+            write(**data_for(STEAM))
+            assert (await second).text == STEAM.encode()
 
     run(story, tmp_path)

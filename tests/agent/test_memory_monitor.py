@@ -1,5 +1,6 @@
 """The agent passes on what `owner-first` says, and tells it which pods are the Node's own."""
 
+import asyncio
 from pathlib import Path
 
 from fivespot.adapters.node.originals import kernel_text
@@ -13,6 +14,7 @@ from tests.agent.test_owner_commands import ask
 from tests.agent.test_watcher import LENT
 from tests.core.agent.owner.test_presence import CLOSED
 from tests.support.controlplane.waiting import wait_until
+from tests.support.faultyapi.faults import Silence
 
 
 def add_pod(scene: Scene, node: str, kind: str) -> str:
@@ -67,3 +69,22 @@ def test_unit_and_heartbeat_need_no_list_of_pods(tmp_path: Path) -> None:
     agent.check()
     file = tmp_path / "own-pods.json"
     wait_until(lambda: own_pods_in(kernel_text(file)).closed, seconds=20, what="the file", every=0.005)
+
+
+def test_list_of_pods_delays_no_request_and_loses_no_pod(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        (tmp_path / "owner-first").mkdir()
+        file = tmp_path / "own-pods.json"
+        file.write_bytes(OwnPods(frozenset({"known"}), closed=True).encoded())
+        slow = scene.api.faults.add(Silence(), resource="pods")
+        lend(scene, 3600)
+        await scene.sync()
+        scene.stepped.check()
+        await slow.hit()
+        scene.stepped.submit("process-match: java")
+        await asyncio.to_thread(scene.stepped.call)
+        assert scene.stepped.loan.problem == ""
+        assert own_pods_in(kernel_text(file)) == OwnPods(frozenset({"known"}))
+        scene.kubeconfig.unlink()  # the thread outlives this server
+
+    run(story, tmp_path)

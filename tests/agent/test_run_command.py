@@ -1,14 +1,17 @@
 """`5spot-agent run` without a cluster, and `check`."""
 
 import asyncio
+import json
 import signal
 import socket
 import subprocess
 import sys
 from pathlib import Path
 
+import psutil
 import pytest
 
+from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.local_socket import listen
 from fivespot.core.names import ON_LOAD, RECLAIM_REASON
 from tests.adapters.node.started import program, running, unique
@@ -16,6 +19,7 @@ from tests.agent.nodes import Scene, run
 from tests.agent.running import AGENT, agent
 from tests.agent.stepped import STEAM
 from tests.agent.test_closed_node import close, until
+from tests.support.controlplane.ports import free_ports
 from tests.support.faultyapi.faults import Answer, Silence
 
 
@@ -104,6 +108,7 @@ def test_check_names_each_failure_with_its_remedy(tmp_path: Path) -> None:
 def test_once_requests_only_the_node_of_this_host(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         scene.stepped.start_program(8)
+        scene.api.faults.add(Answer(409, "Conflict"), verb="patch", times=2)
         files = (
             "--config",
             tmp_path / "own.toml",
@@ -114,7 +119,7 @@ def test_once_requests_only_the_node_of_this_host(tmp_path: Path) -> None:
         )
         once = ("run", "--once", "--poll", f"--proc-root={tmp_path}/processes", "--node-name=desk-7", *files)
         for options, status in (((), 1), (("--skip-host-id-check",), 0)):
-            done = await asyncio.to_thread(command, *once, *options)
+            done = await asyncio.to_thread(command, *once, "--while-labelled", *options)
             assert (done.returncode, RECLAIM_REASON in scene.annotations()) == (status, status == 0)
 
     run(story, tmp_path)
@@ -139,7 +144,10 @@ def test_next_process_delivers_a_request_by_itself(tmp_path: Path) -> None:
         outage = scene.api.faults.add(Answer(503), times=None)
         with scene.agent(STEAM, *options) as watching:
             await asyncio.to_thread(watching.expect, "steam runs")
-        assert (tmp_path / "s.waiting").exists()
+        assert (
+            json.loads((tmp_path / "s.waiting").read_text())["scope"] == f"{host_identity().boot_id} desk-7"
+        )
+        assert not (tmp_path / "s").exists()
         scene.stepped.end_program(8)
         with scene.agent(STEAM, *options) as watching:
             await asyncio.to_thread(watching.expect, "get nodes")
@@ -162,11 +170,20 @@ def test_second_agent_leaves_the_waiting_requests_alone(tmp_path: Path) -> None:
     run(story, tmp_path)
 
 
-def test_service_reports_its_start_and_reads_its_groups(tmp_path: Path, monkeypatch) -> None:
+def test_service_starts_with_its_port_and_groups(tmp_path: Path, monkeypatch) -> None:
     async def story(scene: Scene) -> None:
+        (port,) = free_ports(1)
         close(scene, **{ON_LOAD: "1"})
-        with scene.agent(STEAM, "--poll", "--load-cgroups=no-such.slice") as watching:
+        with scene.agent(
+            STEAM, "--poll", "--load-cgroups=no-such.slice", f"--metrics-port={port}"
+        ) as watching:
             await asyncio.to_thread(watching.expect, "no-such.slice")
+            listening = [
+                it.laddr
+                for it in psutil.Process(watching.process.pid).net_connections()
+                if it.status == "LISTEN"
+            ]
+        assert listening == [("127.0.0.1", port)]
         assert systemd.recv(99, socket.MSG_DONTWAIT) == b"READY=1"
 
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:

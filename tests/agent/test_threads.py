@@ -1,18 +1,23 @@
 """The threads between the decision and the host: queues, ticks, and the wait for a sync."""
 
+import io
 import subprocess
 import sys
 import threading
 from contextlib import suppress
 from pathlib import Path
+from queue import Empty
 from types import SimpleNamespace
 
 import pytest
 
+from fivespot.adapters.node.detector import Choice, Detector
 from fivespot.agent.daemon.effects.action_queue import ActionQueue
+from fivespot.agent.daemon.effects.process import log_or_exit
 from fivespot.agent.daemon.monitors.clock import send_ticks
 from fivespot.agent.daemon.store import Store
-from fivespot.core.agent.actions import ReadNode, ScheduleTick
+from fivespot.agent.telemetry import Telemetry
+from fivespot.core.agent.actions import Log, ReadNode, ScheduleTick, SetProblem
 from fivespot.core.agent.events import NodeRead, StatusAsked, Tick
 from fivespot.core.agent.view import loan_of
 from tests.agent.stepped import SteppedAgent
@@ -95,3 +100,39 @@ def test_hung_agent_exits_to_be_started_again() -> None:
     code = "from fivespot.agent.daemon.effects.process import *; log_or_exit(None, Exit(is_removed=False))"
     done = subprocess.run([sys.executable, "-c", code], capture_output=True, check=False)
     assert (done.returncode, done.stderr) == (1, b"")
+
+
+def test_ticks_go_on_without_a_schedule(tmp_path: Path) -> None:
+    def next_time(timeout: float) -> None:
+        waits.append(timeout)
+        agent.clock.advance(timeout)
+        raise Empty if len(waits) < 4 else InterruptedError
+
+    agent = SteppedAgent(tmp_path)
+    waits = []
+    with suppress(InterruptedError):
+        send_ticks(agent.daemon.store, SimpleNamespace(get=next_time))
+    assert waits == pytest.approx([10] * 4)
+    assert agent.state.lifetime.hang_seen_at is not None, "only a tick has run the decision"
+
+
+def test_agent_that_ends_waits_for_its_files_and_log(tmp_path: Path) -> None:
+    agent = SteppedAgent(tmp_path, dry_run=True)
+    agent.daemon.run_once()
+    agent.daemon.watcher._detector = Detector(Choice.NETLINK, "", SimpleNamespace(wait=sys.exit, close=int))
+    with pytest.raises(SystemExit):
+        agent.daemon.run()
+    assert [name for name, _ in agent.flushed] == ["files", "log"] * 3, "at the start, and at each end"
+
+
+def test_log_has_level_and_fields_of_its_action() -> None:
+    telemetry = Telemetry(as_json=False, stream=(log := io.StringIO()))
+    log_or_exit(telemetry, Log("warning", "text", (("uid", 7),), matches=1, requests=2))
+    log_or_exit(telemetry, SetProblem("node", "not joined", "info"))
+    assert [it.partition(" ")[2] for it in log.getvalue().splitlines()] == [
+        "warning text uid=7",
+        "info not joined",
+    ]
+    assert {"fivespot_agent_matches_total 1", "fivespot_agent_requests_total 2"} < set(
+        telemetry.metrics().splitlines()
+    )

@@ -24,6 +24,7 @@ from fivespot.core.agent.view import status_of
 from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import Cause, cause_in
 from tests.adapters.node.hanging import hang, release
+from tests.adapters.node.started import fake_process
 from tests.adapters.node.test_processor_time import V2, groups
 from tests.agent.stepped import SteppedAgent
 from tests.core.agent.owner.test_presence import ASKED, CLOSED
@@ -78,6 +79,36 @@ def test_program_on_a_closed_node_is_reported_by_each_scan(agent: SteppedAgent) 
     agent.start_program(8)
     agent.watch(35, every=5)
     assert (len(reasons(agent)), agent.telemetry.matches) == (2, 0)
+
+
+def test_watcher_waits_only_while_no_scan_is_due(tmp_path: Path) -> None:
+    agent = SteppedAgent(tmp_path)
+    watcher = agent.daemon.watcher
+    waits = []
+    watcher._detector = Detector(Choice.NETLINK, "", SimpleNamespace(wait=waits.append))
+    watcher.check()
+    watcher.poll()
+    watcher.finish_scan()
+    finished_at = agent.state.scans.finished_at
+    watcher.poll()
+    assert (waits, agent.state.scans.finished_at) == ([0, 1], finished_at)
+
+
+def test_new_list_keeps_the_kernels_waiting_events(agent: SteppedAgent) -> None:
+    detector = agent.daemon.watcher._detector = Detector(Choice.NETLINK, "", None)
+    agent.edit_list('match_commands = ["steam"]\npoll_interval_ms = 50')
+    agent.check()
+    assert agent.daemon.watcher._detector is detector
+
+
+@pytest.mark.parametrize("announces", [False, True])
+def test_ended_program_counts_only_if_it_was_announced(agent: SteppedAgent, announces: bool) -> None:
+    fake_process(agent.folder / "processes", 8, comm=b"steam", state=b"Z", cgroup=b"0::/user.slice\n")
+    watcher = agent.daemon.watcher
+    watcher._detector = Detector(Choice.NETLINK, "", SimpleNamespace(wait=lambda _: 8, announces=announces))
+    watcher.poll()
+    agent.watch(20, every=10)
+    assert bool(reasons(agent)) is announces
 
 
 def test_only_a_finished_scan_counts(tmp_path: Path) -> None:

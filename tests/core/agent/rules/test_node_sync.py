@@ -4,9 +4,10 @@ import attrs
 import pytest
 
 from fivespot.core.agent.actions import Exit, FindKubernetes, Log, ReadNode, SetTimer, SleepCall, WriteRequest
-from fivespot.core.agent.events import KubernetesSearched, Matched, NodeMissing, Tick
+from fivespot.core.agent.events import KubernetesSearched, Matched, NodeMissing, NodeRead, Tick
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.agent.rules.requests import expects_request
+from fivespot.core.agent.rules.triggers import load_limit
 from fivespot.core.agent.view import is_fresh, loan_of
 from tests.core.agent.owner.test_presence import CLOSED, NOW
 from tests.core.agent.rules.steps import CONFLICT, HOUR, LENT, OUTAGE, REFUSED, Steps
@@ -79,3 +80,27 @@ def test_host_outside_a_cluster_has_no_deleted_node() -> None:
 def test_single_run_leaves_no_lock_and_no_timer() -> None:
     agent = Steps(once=True).answer(attrs.evolve(LENT, awake_until=NOW + HOUR, wake_at=NOW + HOUR))
     assert agent.wait(60).wait(60).take(SleepCall | SetTimer | Exit) == []
+
+
+def test_first_and_latest_match_wait() -> None:
+    agent = Steps().send(*map(Matched, "abcd"))
+    assert [it.reason for it in agent.state.requests.waiting] == ["a", "d"]
+
+
+def test_suspend_counts_for_the_age_of_a_match() -> None:
+    agent = Steps().answer(CLOSED).send(JAVA).answer(OUTAGE)
+    agent.clock.advance(7200, asleep=True)
+    assert agent.send(Tick()).call == ReadNode()
+    assert agent.answer(LENT).call is None
+
+
+def test_name_follows_the_credentials() -> None:
+    for result in (NodeRead("other", LENT), NodeMissing("other"), attrs.evolve(OUTAGE, name="other")):
+        assert Steps().answer(result).loan.name == "other"
+
+
+def test_other_hosts_node_counts_for_nothing() -> None:
+    node = attrs.evolve(LENT, awake_until=NOW + HOUR, wake_at=NOW + HOUR, load_limit=1)
+    agent = Steps(host=HostIdentity(boot_id="other")).answer(node).scan().answer(node)
+    assert (agent.call, agent.take(SleepCall | SetTimer), load_limit(agent.state)) == (None, [], None)
+    assert ("bootID" in agent.loan.problem, agent.loan.node) == (True, node)

@@ -79,3 +79,26 @@ def test_status_names_the_source_and_the_nodes_trigger(listed, source: str) -> N
     agent = Steps(listed).answer(attrs.evolve(CLOSED, config=JAVA, load_limit=1)).scan(processor_times={})
     text = " ".join(status_of(agent.state, agent.clock(), agent.loan))
     assert (f"its list from {source}" in text, "A high load of your programs gives" in text) == (True, True)
+
+
+def test_scan_and_load_from_before_a_suspend_do_not_count() -> None:
+    agent = Steps().answer(attrs.evolve(CLOSED, load_limit=1))
+    for _ in range(5):
+        agent.wait(9).scan(processor_times={})
+    agent.clock.advance(60, asleep=True)
+    assert scan_result(agent.state, agent.clock()) is None
+    assert agent.scan(processor_times={}).loan.signs == {Sign.UNKNOWN}
+
+
+def test_failed_reading_starts_a_new_window_of_the_load() -> None:
+    agent = Steps().answer(attrs.evolve(CLOSED, load_limit=1))
+    for _ in range(5):
+        agent.wait(9).scan(processor_times={})
+    assert agent.scan(load_problem="no group").scan(processor_times={}).loan.signs == {Sign.UNKNOWN}
+
+
+def test_problem_of_a_reading_comes_and_goes() -> None:
+    agent = Steps().scan().send(ScanFinished(hidden="hidepid")).scan()
+    assert agent.problems("processes") == ["", "hidepid", ""]
+    assert agent.scan(unread_arguments="NFS").scan().problems("arguments") == ["NFS", ""]
+    assert agent.scan(desktop=Desktop("no bus")).problems("logind") == [""], "the list has no onUnlock"
