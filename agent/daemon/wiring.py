@@ -121,7 +121,7 @@ class Daemon:
         self.flush()
 
     def flush(self) -> None:
-        """Wait until the files and the log have what was decided so far."""
+        """Wait until the pending files and lines of the log are written."""
         self._files.flush(_FLUSH_TIMEOUT)
         self._log.flush(_FLUSH_TIMEOUT)
 

@@ -1,9 +1,9 @@
 """`spec.reclaim.wakeUp`: an annotation tells the agent from when its Node is wanted (ADR/0066)."""
 
-from datetime import datetime, timedelta
-from typing import Final
+from datetime import datetime
 
 from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.node.lease import renewal_of
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.owner.ends import Ends
 from fivespot.core.decision.want.target import Facts, offer_of
@@ -11,9 +11,7 @@ from fivespot.core.decision.want.verdict import announced_start
 from fivespot.core.instant import format_instant, later
 from fivespot.core.names import WAKE_AT
 from fivespot.core.protocol import keys
-
-_RENEWED_AFTER: Final = timedelta(hours=1)
-"""While it is asked, the agent keeps its host awake for two hours after `wake-at`."""
+from fivespot.core.protocol.marks import LEASE
 
 
 def wake_mark(context: ReconcileContext, node: NodeView, *, waits: bool) -> str | None:
@@ -38,7 +36,7 @@ def wake_renewal(context: ReconcileContext, node: NodeView) -> datetime | None:
     present = keys.WAKE_AT.on(node)
     if present is None or not node.ready or not context.policy.renew_marks:
         return None
-    return later(present, _RENEWED_AFTER)
+    return renewal_of(later(present, LEASE))
 
 
 def _earliest_loan(context: ReconcileContext) -> datetime | None:
