@@ -1,8 +1,11 @@
 """Whether a Node is the Node of this host."""
 
+from datetime import UTC, datetime, timedelta
+
 import pytest
 
-from fivespot.core.agent.node import HostIdentity, identity_problem
+from fivespot.core import names
+from fivespot.core.agent.node import HostIdentity, identity_problem, node_state
 
 HOST = HostIdentity(machine_id="m1", system_uuid="abc", boot_id="b1")
 
@@ -26,3 +29,23 @@ def test_difference_names_the_field_and_both_values(node: HostIdentity, field: s
     assert ("is not this host" in problem) == field.startswith(("machineID", "systemUUID")), (
         "not after a boot"
     )
+
+
+def test_node_is_read_by_the_clock_of_the_host() -> None:
+    now = datetime(2027, 1, 1, tzinfo=UTC)
+    server = now + timedelta(hours=1)
+    instants = dict.fromkeys(
+        (names.WANTED_UNTIL, names.KEPT_UNTIL, names.WAKE_AT, names.LENT_SINCE), "2027-01-01T01:00:00Z"
+    )
+    metadata = {
+        "uid": "u",
+        "resourceVersion": "1",
+        "creationTimestamp": "2027-01-01T00:59:00Z",
+        "labels": {names.AWAKE_UNTIL: f"{server.timestamp():.0f}"},
+        "annotations": {**instants, names.CLAIMED_BY: "lab/a", names.HAS_PODS: "true"},
+    }
+    status = {"nodeInfo": {"machineID": "m", "systemUUID": "s", "bootID": "b"}}
+    node = node_state({"metadata": metadata, "spec": {"unschedulable": True}, "status": status}, server, now)
+    assert node.wanted_until == node.kept_until == node.wake_at == node.awake_until == now
+    assert (node.age, node.lent_for, node.cordoned, node.claimed, node.pods) == (60, 0, True, True, None)
+    assert node.identity == HostIdentity(machine_id="m", system_uuid="s", boot_id="b")

@@ -9,7 +9,14 @@ from fivespot.core.agent.config.commands import config_from, origins, render
 from fivespot.core.agent.config.config_map import data_for, text_in
 from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.config.file import AgentConfig, InvalidConfig, parse
-from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK, Session, lock_has_lasted, request_reason
+from fivespot.core.agent.owner.sessions import (
+    LOGIN,
+    UNLOCK,
+    Session,
+    has_lost_lock,
+    lock_has_lasted,
+    request_reason,
+)
 from fivespot.core.protocol.duties import TRIGGERS
 
 OPEN = Session(started=1, type="wayland", role="user")
@@ -61,3 +68,19 @@ def test_key_alone_arms_the_agent() -> None:
     assert not parse(b"on_unlock = false").armed
     with pytest.raises(InvalidConfig, match="write true or false"):
         parse(b'on_unlock = "yes"')
+
+
+def test_only_the_same_session_loses_its_lock() -> None:
+    locked = Session(started=1, locked=True)
+    assert [has_lost_lock(locked, it) for it in (Session(started=1), Session(started=2), locked)] == [
+        True,
+        False,
+        False,
+    ]
+
+
+def test_session_is_displaced_until_it_is_active_again() -> None:
+    assert [Session(active=it).after(Session(displaced=True)).displaced for it in (False, True)] == [
+        True,
+        False,
+    ]

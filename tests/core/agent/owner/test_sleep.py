@@ -5,10 +5,11 @@ from datetime import timedelta
 import attrs
 import pytest
 
-from fivespot.core.agent.owner.sleep import Sleep, wanted_sleep
+from fivespot.core.agent.owner.power import Lid
+from fivespot.core.agent.owner.sleep import Sleep, has_to_suspend, wanted_sleep
 from fivespot.core.agent.owner.waking import next_alarm
 from fivespot.core.api.duration import Duration
-from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
+from tests.core.agent.owner.test_presence import ASKED, CLOSED, DESKTOP, NOW
 
 MINUTE = timedelta(minutes=1)
 LENT = attrs.evolve(CLOSED, closed=False, lent_since="x")
@@ -45,3 +46,14 @@ def test_timer_leaves_time_for_the_absence_and_does_not_repeat() -> None:
     found = [next_alarm(WANTED, NOW + minutes * MINUTE) for minutes in (-90, -7, 0)]
     assert found == [NOW - 7 * MINUTE, NOW, None]
     assert next_alarm(attrs.evolve(WANTED, wake_at=None), NOW - 90 * MINUTE) is None
+
+
+def test_only_a_local_desktop_is_owed_a_suspend() -> None:
+    locked = attrs.evolve(DESKTOP, locked=True, has_locked=True)
+    changes = ({}, {"type": "tty"}, {"remote": True}, {"state": "closing"})
+    assert [has_to_suspend(Lid.OPEN, [attrs.evolve(locked, **it)]) for it in changes] == [
+        True,
+        True,
+        False,
+        False,
+    ]

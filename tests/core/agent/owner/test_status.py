@@ -9,6 +9,7 @@ import pytest
 from fivespot.core import names
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.node import node_state
+from fivespot.core.agent.owner.authors import overruling_author
 from fivespot.core.agent.owner.by_hand import answer_to_cancel, answer_to_request, answer_to_until
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.keeping import (
@@ -272,3 +273,16 @@ def test_open_node_without_a_loan_blames_no_schedule(marks: dict) -> None:
 def test_machine_without_an_agent_may_ignore_requests(labelled: bool) -> None:
     lines = answer_to_request(loan(requested(attrs.evolve(LENT, labelled=labelled), 0))).lines
     assert ("may ignore" in lines[-1]) is not labelled
+
+
+def test_authors_follow_the_clock_and_the_written_end() -> None:
+    node = attrs.evolve(KEPT, skew=HOUR)
+    waiting = Keep(MORNING, 13 * 3600, uptime=0, authors=((1, 0), (2, 3600)))
+    for keep in (waiting, keep_on(node, waiting, written=True)):
+        assert keep.ends(node, NOW, 0.1) == {1: MORNING, 2: MORNING - HOUR}
+    assert overruling_author(waiting.ends(node, NOW, 0), NOW) == 1
+
+
+def test_refused_cancel_starts_no_lasting_hold() -> None:
+    match = Match(reason=KEEP_REASON, at=NOW, uptime=0, uid="u")
+    assert with_keeping(match, LENT, CANCELLED, NOW, 2) == match

@@ -81,3 +81,8 @@ def test_other_hosts_node_gets_and_gives_no_end() -> None:
     agent = Steps(host=HostIdentity(boot_id="other")).answer(KEPT)
     assert agent.state.keeping.keep is None
     assert agent.send(KEEP).answer(CLOSED).call is None
+
+
+def test_author_outlasts_the_rounding_of_the_end() -> None:
+    agent = Steps().send(KeepRequested(END.replace(microsecond=5), Asker(1))).answer(CLOSED, KEPT)
+    assert agent.send(KeepRequested(CANCELLED, Asker(2))).state.keeping.overruled_by == 1

@@ -10,7 +10,7 @@ from fivespot.core.agent.rules.requests import expects_request
 from fivespot.core.agent.rules.triggers import load_limit
 from fivespot.core.agent.view import is_fresh, loan_of
 from tests.core.agent.owner.test_presence import CLOSED, NOW
-from tests.core.agent.rules.steps import CONFLICT, HOUR, LENT, OUTAGE, REFUSED, Steps
+from tests.core.agent.rules.steps import CONFLICT, HOUR, JOINED, LENT, OUTAGE, REFUSED, Steps
 
 JAVA = Matched("java", "/bin/java")
 REQUESTED = attrs.evolve(LENT, requested=True, reason="java")
@@ -104,3 +104,13 @@ def test_other_hosts_node_counts_for_nothing() -> None:
     agent = Steps(host=HostIdentity(boot_id="other")).answer(node).scan().answer(node)
     assert (agent.call, agent.take(SleepCall | SetTimer), load_limit(agent.state)) == (None, [], None)
     assert ("bootID" in agent.loan.problem, agent.loan.node) == (True, node)
+
+
+def test_match_does_not_wait_for_another_hosts_kubelet() -> None:
+    other = attrs.evolve(LENT, identity=HostIdentity(machine_id="other"))
+    assert not Steps(host=HostIdentity(machine_id="ours")).send(JAVA).answer(other).loan.undelivered
+
+
+def test_match_counts_for_a_node_that_was_new_before_it() -> None:
+    agent = Steps().answer(JOINED).send(JAVA).answer(CONFLICT, attrs.evolve(JOINED, uid="newer", age=5))
+    assert isinstance(agent.call, WriteRequest)

@@ -1,0 +1,144 @@
+"""Each line of the agent's answers, in its order: a script may read them by their position."""
+
+import attrs
+import pytest
+
+from fivespot.core.agent.config.file import AgentConfig, parse
+from fivespot.core.agent.config.node_list import SOURCE
+from fivespot.core.agent.owner.by_hand import answer_to_request, answer_to_until, has_nothing_to_keep
+from fivespot.core.agent.owner.delivery import Match
+from fivespot.core.agent.owner.presence import Sign
+from fivespot.core.agent.owner.sleep import Sleep
+from fivespot.core.agent.owner.status import LAST_RESORT, status_lines
+from fivespot.core.protocol.duties import UNLOCK
+from fivespot.core.protocol.pods import ClosedPods
+from fivespot.core.protocol.request import Cause
+from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
+from tests.core.agent.owner.test_status import BUSY, JOINED, KEPT, LENT, MORNING, loan, requested
+
+IS_LENT = "is lent to"
+NOT_LENT = "is not lent"
+LISTED = "programs give it back: steam."
+IN_DOUBT = "programs should give"
+NO_REQUEST = "No request is waiting"
+BEGUN = "has begun this loan"
+NOT_ASKED = "does not ask for it"
+UNDELIVERED = "it has not reached the cluster"
+HELD = attrs.evolve(CLOSED, hold=Cause.PRESENCE)
+AT_REST = (NOT_LENT, LISTED, NO_REQUEST, NOT_ASKED)
+STATUS = {
+    "lent": (loan(LENT, sleep=Sleep.BLOCKED), IS_LENT, LISTED, NO_REQUEST, BEGUN, "does not go to sleep"),
+    "joined": (loan(JOINED), IS_LENT, LISTED, NO_REQUEST, BEGUN),
+    "a stale request": (loan(requested(CLOSED, 60), undelivered=True), *AT_REST),
+    "a keep that is over": (loan(attrs.evolve(CLOSED, kept_until=NOW, wake_at=NOW)), *AT_REST),
+    "no program has matched": (loan(CLOSED, match=Match(reason="x", at=NOW, uptime=0, uid="")), *AT_REST),
+    "closed without consent": (loan(attrs.evolve(CLOSED, managed=False)), *AT_REST),
+    "a timer": (loan(CLOSED, alarm=NOW, sleep=Sleep.AWAITS_LOAN), *AT_REST, "about to begin", "wakes itself"),
+    "no timer": (loan(attrs.evolve(CLOSED, wake_at=NOW), alarm_problem="why"), *AT_REST, "next loan: why"),
+    "a timer that is not needed": (loan(CLOSED, alarm_problem="why"), *AT_REST),
+    "offline": (
+        loan(attrs.evolve(HELD, pods=ClosedPods.ENDING), problem="x"),
+        "not known",
+        LISTED,
+        NO_REQUEST,
+    ),
+    "offline, and requested": (
+        loan(CLOSED, problem="x", undelivered=True),
+        "not known",
+        LISTED,
+        UNDELIVERED,
+        LAST_RESORT,
+    ),
+    "on its way": (loan(BUSY, undelivered=True), NOT_LENT, LISTED, UNDELIVERED, LAST_RESORT, NOT_ASKED),
+    "no Node": (
+        loan(None, runs_kubernetes=True, absence="why"),
+        "now: why",
+        IN_DOUBT,
+        "cannot ask",
+        LAST_RESORT,
+    ),
+    "leaving": (
+        loan(attrs.evolve(requested(JOINED, 60), cordoned=True, reason="java")),
+        IS_LENT,
+        LISTED,
+        "(java) is under way",
+        LAST_RESORT,
+        BEGUN,
+    ),
+    "cordoned for a pod": (
+        loan(attrs.evolve(requested(BUSY, 1), cordoned=True)),
+        NOT_LENT,
+        LISTED,
+        "(no reason) is unanswered",
+        LAST_RESORT,
+        NOT_ASKED,
+    ),
+    "without consent": (
+        loan(attrs.evolve(requested(LENT, 1), managed=False)),
+        IS_LENT,
+        IN_DOUBT,
+        "is unanswered",
+        LAST_RESORT,
+        BEGUN,
+        "does not manage",
+    ),
+    "kept": (loan(KEPT), NOT_LENT, LISTED, "You keep it"),
+    "a refused keep": (loan(CLOSED, waiting_until=MORNING, refused=True), NOT_LENT, LISTED, "refuses it"),
+    "a waiting keep": (
+        loan(ASKED, waiting_until=MORNING, away=60),
+        NOT_LENT,
+        LISTED,
+        "keeps trying",
+        "away for 1m.",
+    ),
+    "held by day": (
+        loan(attrs.evolve(HELD, away_for=ASKED.away_for), signs={Sign.UNLOCKED}),
+        NOT_LENT,
+        LISTED,
+        NO_REQUEST,
+        "taken back",
+        "1m: your desktop",
+    ),
+}
+
+
+def assert_lines(lines, parts) -> None:
+    for line, part in zip(lines, parts, strict=True):
+        assert part in line
+
+
+def test_status_has_these_lines_and_no_others(subtests: pytest.Subtests) -> None:
+    for name, (state, *parts) in STATUS.items():
+        with subtests.test(name):
+            assert_lines(status_lines(state, AgentConfig(match_commands=("steam",))), parts)
+
+
+def test_status_names_all_of_the_list(subtests: pytest.Subtests) -> None:
+    whole = parse(b'programs = ["steam", "except:helper"]\non_unlock = true')
+    for config, source, *parts in (
+        (whole, SOURCE, LISTED, "do not count", "desktop gives", NO_REQUEST, SOURCE),
+        (AgentConfig(triggers=(UNLOCK,)), "", "desktop gives", NO_REQUEST),
+        (AgentConfig(), SOURCE, "no list yet", NO_REQUEST),
+        (AgentConfig(), "a file", "back: none.", NO_REQUEST),
+    ):
+        with subtests.test(parts[0]):
+            assert_lines(status_lines(loan(None), config, source=source), [NOT_LENT, *parts])
+
+
+def test_request_in_doubt_fails_and_promises_nothing(subtests: pytest.Subtests) -> None:
+    for state, *parts in (
+        (loan(KEPT, problem="x", undelivered=True), "not known", UNDELIVERED, LAST_RESORT, "You keep it"),
+        (loan(None, problem="x", undelivered=True), "not known", UNDELIVERED, LAST_RESORT),
+        (loan(None, runs_kubernetes=True), "probably lent", "cannot ask", LAST_RESORT),
+        (loan(LENT, undelivered=True), UNDELIVERED, LAST_RESORT),
+    ):
+        with subtests.test(parts[0]):
+            assert_lines(answer_to_request(state).lines, parts)
+            assert not answer_to_request(state).ok
+            assert not answer_to_until(state).ok
+            assert not has_nothing_to_keep(state, was_kept=False)
+
+
+def test_until_fails_while_the_node_has_another_end() -> None:
+    assert not answer_to_until(loan(KEPT, waiting_until=NOW)).ok
+    assert "does not show your end" in answer_to_until(loan(CLOSED)).lines[-1]
