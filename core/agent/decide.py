@@ -85,7 +85,7 @@ def start(
     Args:
         settings: its options.
         clocks: the present.
-        node_name: the name of its Node, as far as it is known without credentials.
+        node_name: the name of its Node. The first call may replace it by the name in the credentials.
         listed: the list of its file, or the text of the last `StoreList` if it follows its Node.
         waiting: the matches of the last `StoreMatches`.
         keep: that of the last `StoreKeep`.

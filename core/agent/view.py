@@ -14,7 +14,7 @@ from fivespot.core.agent.rules.triggers import trigger_states
 from fivespot.core.agent.state import AgentState, Clocks
 
 _JUST_NOW: Final = 3.0
-"""Seconds before a question in which a request counts as that of the user who asks."""
+"""Seconds before a user's command. A request that was written since then counts as that command's."""
 
 
 def is_fresh(state: AgentState, asked_at: float) -> bool:

@@ -19,7 +19,7 @@ from fivespot.core.names import (
 LONGEST_KEEP: Final = timedelta(days=7)
 """How far ahead `kept-until` may be."""
 LEASE: Final = timedelta(hours=2)
-"""For how long a mark counts that the controller does not renew."""
+"""How long a label or annotation stays valid if the controller does not renew it."""
 
 
 def is_labelled(labels: Mapping[str, str]) -> bool:

@@ -37,7 +37,7 @@ def next_alarm(node: NodeState | None, now: datetime) -> datetime | None:
 def awaits_loan(node: NodeState | None, now: datetime) -> bool:
     """Whether the Node is about to be wanted, or is wanted and only waits for the absence of its owner.
 
-    The question may last for days. So it counts only while the controller renews `wake-at`.
+    `wanted-until` may be days ahead. So it counts only while the controller renews `wake-at`.
     """
     if node is None or not (alarms := alarms_of(node)):
         return False
@@ -55,5 +55,5 @@ def was_woken(node: NodeState | None, checked: datetime, now: datetime) -> bool:
 
 
 def _timer_alarms(node: NodeState | None) -> list[datetime]:
-    """Return the alarms that get a timer. None wakes a host while its owner keeps it."""
+    """Return the alarms that get a timer. A host is not woken while its owner keeps it."""
     return [it for it in alarms_of(node) if node is not None and not node.is_kept(it)]

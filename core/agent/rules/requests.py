@@ -27,7 +27,7 @@ def on_unlocked(state: AgentState, event: Unlocked, clocks: Clocks) -> Step:
 
 
 def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> Step:
-    """Request the host for an owner who is there while pods may run. The arrival may have been earlier."""
+    """Request the host if pods may run and a trigger shows the owner, such as an unlocked desktop."""
     if state.is_armed and not state.requests.waiting:
         for trigger in trigger_states(state).values():
             if trigger.lasting_reason:

@@ -14,7 +14,7 @@ from fivespot.core.agent.state import AgentState, Clocks, Step, Watch
 from fivespot.core.protocol.duties import LOAD, Trigger
 
 _HANGS_AFTER: Final = 10.0
-"""Seconds for which a read of the host may take. One on a dead network mount never ends."""
+"""Seconds that a read of the host may take. One on a dead network mount never ends."""
 _SHORTEST_SLEEP: Final = 1.0
 """Seconds. The clocks are not read at the same instant."""
 
@@ -40,7 +40,7 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
 
 
 def presence_now(state: AgentState, clocks: Clocks) -> Presence:
-    """Return what the agent knows of its owner. A watcher that hangs cannot report that itself."""
+    """Return what the agent knows of its owner. A suspend or a hang ends the absence at once."""
     presence = state.watch.presence
     # A person may have woken the host.
     has_slept = clocks.uptime - clocks.awake - state.watch.slept > _SHORTEST_SLEEP
