@@ -115,18 +115,14 @@ class Answers:
 
     def _request_keep(self, until: datetime, asker: Asker) -> tuple[int | None, Loan]:
         """Return the uid of the user who overrules this request, if any, and the loan after it."""
-        asked_at = self._store.clocks().uptime
-        state = self._store.send(KeepRequested(until, asker))
-        return state.keeping.overruled_by, self._loan_since(asked_at)
+        sent = self._store.send_and_sync(KeepRequested(until, asker), _ANSWER_TIMEOUT)
+        return sent.state.keeping.overruled_by, self._loan_since(sent.at)
 
     def _loan_after(self, event: Event) -> Loan:
-        asked_at = self._store.clocks().uptime
-        self._store.send(event)
-        return self._loan_since(asked_at)
+        return self._loan_since(self._store.send_and_sync(event, _ANSWER_TIMEOUT).at)
 
     def _loan_since(self, asked_at: float) -> Loan:
         """Return the loan. Pods can lack a Node: after a failed reset, or with a wrong --node-name."""
-        self._store.await_sync(asked_at, _ANSWER_TIMEOUT)
         state = self._store.state
         runs_kubernetes = state.known.node is None and self._procfs.kubernetes_process() is not None
         return loan_of(state, self._store.clocks(), asked_at, runs_kubernetes=runs_kubernetes)

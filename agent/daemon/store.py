@@ -2,12 +2,20 @@
 
 from collections.abc import Callable
 from threading import Condition
+from typing import NamedTuple
 
 from fivespot.core.agent.actions import Action
 from fivespot.core.agent.decide import step
 from fivespot.core.agent.events import Event
 from fivespot.core.agent.state import AgentState, Clocks
 from fivespot.core.agent.view import is_fresh
+
+
+class SentEvent(NamedTuple):
+    """The uptime just before an event, and the state just after it."""
+
+    at: float
+    state: AgentState
 
 
 class Store:
@@ -38,7 +46,9 @@ class Store:
             self._changed.notify_all()
             return self.state
 
-    def await_sync(self, asked_at: float, seconds: float) -> None:
-        """Wait at most `seconds` for the end of a sync that began at this uptime or later."""
+    def send_and_sync(self, event: Event, seconds: float) -> SentEvent:
+        """Decide on an event, and wait at most `seconds` for the end of a sync that began after it."""
         with self._changed:
-            self._changed.wait_for(lambda: is_fresh(self.state, asked_at), seconds)
+            sent = SentEvent(at=self.clocks().uptime, state=self.send(event))
+            self._changed.wait_for(lambda: is_fresh(self.state, sent.at), seconds)
+        return sent

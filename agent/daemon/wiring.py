@@ -130,9 +130,7 @@ class Daemon:
 
     def _sync(self) -> None:
         if not self.store.state.settings.dry_run:
-            asked_at = self.store.clocks().uptime
-            self.store.send(StatusAsked())
-            self.store.await_sync(asked_at, _SYNC_TIMEOUT)
+            self.store.send_and_sync(StatusAsked(), _SYNC_TIMEOUT)
 
     def _enqueue(self, action: actions.Action) -> None:
         if isinstance(action, actions.NodeCall):

@@ -5,7 +5,7 @@ A time of the type float is a `Clocks.uptime`, unless its description says other
 
 import math
 from datetime import datetime
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 import attrs
 
@@ -20,6 +20,9 @@ from fivespot.core.agent.owner.presence import Presence
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.protocol.heartbeat import Heartbeat
 
+_SHORTEST_SLEEP: Final = 1.0
+"""Seconds. The clocks are not read at the same instant."""
+
 
 class Clocks(NamedTuple):
     """One instant on the three clocks of the host.
@@ -33,6 +36,10 @@ class Clocks(NamedTuple):
     now: datetime
     uptime: float
     awake: float
+
+    def has_slept_since(self, earlier: "Clocks") -> bool:
+        """Whether the host was suspended between the two instants."""
+        return (self.uptime - earlier.uptime) - (self.awake - earlier.awake) > _SHORTEST_SLEEP
 
 
 @attrs.frozen(kw_only=True)
@@ -182,7 +189,7 @@ class Watch:
         load_problem: why that was not measured; empty if it was. None if the agent has not tried.
         unread_arguments: as in `HostChecked`.
         progress_at: the `Clocks.awake` until which every read of the host has ended.
-        slept: the seconds of all suspends from the boot to the check.
+        checked_at: the time of the check; None before the first.
         problems: the parts of /readyz that the check has reported, with their texts.
     """
 
@@ -192,7 +199,7 @@ class Watch:
     load_problem: str | None = None
     unread_arguments: str = ""
     progress_at: float = 0.0
-    slept: float = math.inf
+    checked_at: Clocks | None = None
     problems: tuple[tuple[str, str], ...] = ()
 
 
@@ -232,7 +239,7 @@ class SleepLock:
     state: Sleep = Sleep.ALLOWED
     wanted: Sleep = Sleep.ALLOWED
     call: SleepCall | None = None
-    checked_at: datetime | None = None
+    checked_at: Clocks | None = None
     due_at: float = 0.0
     kept_awake: bool = False
     owed_since: datetime | None = None

@@ -34,10 +34,14 @@ class Laptop(SteppedAgent):
         self.supplies = [MAINS, PORT, {"type": "Battery", "status": "Full"}]
 
     def at(self, seconds: int, node: NodeState | None = LENT) -> Sleep:
-        """Set the wall clock to so many seconds from NOW, and let the agent read this Node."""
+        """Set the wall clock to so many seconds from NOW, and let the agent read this Node.
+
+        The host has slept if that is more than half a minute ahead.
+        """
         at = NOW + timedelta(seconds=seconds * 1.001)
         self.clock.advance(6)
-        self.clock.advance(max(0, (at - self.clock.now).total_seconds()), asleep=True)
+        gap = max(0, (at - self.clock.now).total_seconds())
+        self.clock.advance(gap, asleep=gap > 30)
         self.clock.now = at
         self.reads(node)
         self.check()

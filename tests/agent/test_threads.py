@@ -76,12 +76,11 @@ def test_user_waits_for_a_read_after_the_question(tmp_path: Path) -> None:
     agent = SteppedAgent(tmp_path)
     store = agent.daemon.store
     store.send(Tick())
-    asked_at = agent.clock().uptime
-    store.send(StatusAsked())
+    asked_at = store.send_and_sync(StatusAsked(), 0).at
     store.send(NodeRead("desk-7", CLOSED))
     assert loan_of(store.state, agent.clock(), asked_at).problem == "the cluster does not answer"
-    threading.Timer(0.01, store.send, [NodeRead("desk-7", CLOSED)]).start()
-    store.await_sync(asked_at, threading.TIMEOUT_MAX)
+    threading.Timer(0.01, lambda: [store.send(NodeRead("desk-7", CLOSED)) for _ in range(2)]).start()
+    asked_at = store.send_and_sync(StatusAsked(), threading.TIMEOUT_MAX).at
     assert loan_of(store.state, agent.clock(), asked_at).problem == ""
 
 

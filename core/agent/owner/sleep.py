@@ -41,7 +41,7 @@ def lock_end(node: NodeState | None) -> datetime | None:
     return None if node is None or node.closed or node.requested else node.awake_until
 
 
-def wanted_sleep(node: NodeState | None, now: datetime, *, owner_there: bool) -> Sleep:
+def sleep_asked_by(node: NodeState | None, now: datetime, *, owner_there: bool) -> Sleep:
     """Return what the Node asks for. Before a loan, the lock is only for a host without its owner."""
     if node is None or node.is_kept(now) or (node.requested and not node.is_idle):
         return Sleep.ALLOWED

@@ -11,8 +11,6 @@ _MARGIN: Final = timedelta(minutes=2)
 """For the network, and for the Node to become Ready."""
 _LOAN_TIMEOUT: Final = timedelta(minutes=10)
 """After `wake-at`, the host waits so long for a word of the controller."""
-_SLEPT: Final = timedelta(seconds=30)
-"""A longer time between two checks was a sleep."""
 _RESUME: Final = timedelta(minutes=1)
 """From the alarm to the agent's first check."""
 
@@ -42,11 +40,6 @@ def awaits_loan(node: NodeState | None, now: datetime) -> bool:
     if node is None or not (alarms := alarms_of(node)):
         return False
     return alarms[0] <= now < later(alarms[-1], LEASE if node.is_asked(now) else _LOAN_TIMEOUT)
-
-
-def has_slept(checked: datetime, now: datetime) -> bool:
-    """Whether the host has slept since the last check."""
-    return now - checked > _SLEPT
 
 
 def was_woken(node: NodeState | None, checked: datetime, now: datetime) -> bool:

@@ -21,7 +21,7 @@ from fivespot.core.agent.events import LockAnswered, NodeRead, PowerRead, Suspen
 from fivespot.core.agent.owner import sleep
 from fivespot.core.agent.owner.power import Lid
 from fivespot.core.agent.owner.sleep import LOCK_REASONS, Sleep, lock_end
-from fivespot.core.agent.owner.waking import alarms_of, has_slept, was_woken
+from fivespot.core.agent.owner.waking import alarms_of, was_woken
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.rules.watch import presence_now
 from fivespot.core.agent.state import AgentState, Clocks, Step
@@ -40,7 +40,7 @@ def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
     if state.requests.waiting:
         return Sleep.ALLOWED
     node = node_with_keep(state, clocks)
-    wanted = sleep.wanted_sleep(node, clocks.now, owner_there=bool(presence_now(state, clocks).signs))
+    wanted = sleep.sleep_asked_by(node, clocks.now, owner_there=bool(presence_now(state, clocks).signs))
     # A wrong wall clock, here or on the controller, must not extend the lease.
     if wanted is Sleep.BLOCKED and clocks.uptime - state.lock.lease_seen_at >= LEASE.total_seconds():
         return Sleep.EXPIRED
@@ -137,11 +137,11 @@ def _check(state: AgentState, wanted: Sleep, clocks: Clocks) -> Step:
     checked_at = state.lock.checked_at
     kept_awake = state.lock.state in LOCK_REASONS
     actions: tuple[Action, ...] = ()
-    if checked_at is not None and has_slept(checked_at, clocks.now):
+    if checked_at is not None and clocks.has_slept_since(checked_at):
         state, actions = _owes_nothing(state)
-        kept_awake = was_woken(node_with_keep(state, clocks), checked_at, clocks.now)
+        kept_awake = was_woken(node_with_keep(state, clocks), checked_at.now, clocks.now)
     due_at = clocks.uptime + _CHECK_INTERVAL
-    lock = evolve(state.lock, wanted=wanted, checked_at=clocks.now, due_at=due_at, kept_awake=kept_awake)
+    lock = evolve(state.lock, wanted=wanted, checked_at=clocks, due_at=due_at, kept_awake=kept_awake)
     state = evolve(state, lock=lock)
     if wanted not in LOCK_REASONS:
         state, actions = _enter(state, wanted).after(*actions)

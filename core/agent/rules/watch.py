@@ -15,8 +15,6 @@ from fivespot.core.protocol.duties import LOAD, Trigger
 
 _HANGS_AFTER: Final = 10.0
 """Seconds that a read of the host may take. One on a dead network mount never ends."""
-_SHORTEST_SLEEP: Final = 1.0
-"""Seconds. The clocks are not read at the same instant."""
 
 
 def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> Step:
@@ -42,8 +40,9 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
 def presence_now(state: AgentState, clocks: Clocks) -> Presence:
     """Return what the agent knows of its owner. A suspend or a hang ends the absence at once."""
     presence = state.watch.presence
+    checked_at = state.watch.checked_at
     # A person may have woken the host.
-    has_slept = clocks.uptime - clocks.awake - state.watch.slept > _SHORTEST_SLEEP
+    has_slept = checked_at is not None and clocks.has_slept_since(checked_at)
     return presence.interrupted() if has_slept or hangs(state, clocks) else presence
 
 
@@ -81,7 +80,7 @@ def _with_readings(state: AgentState, event: HostChecked, clocks: Clocks) -> Wat
         load_problem=load_problem,
         unread_arguments=event.unread_arguments,
         progress_at=min(clocks.awake, event.reading_since),
-        slept=clocks.uptime - clocks.awake,
+        checked_at=clocks,
     )
 
 

@@ -6,7 +6,7 @@ import attrs
 import pytest
 
 from fivespot.core.agent.owner.power import Lid
-from fivespot.core.agent.owner.sleep import Sleep, has_to_suspend, wanted_sleep
+from fivespot.core.agent.owner.sleep import Sleep, has_to_suspend, sleep_asked_by
 from fivespot.core.agent.owner.waking import next_alarm
 from fivespot.core.api.duration import Duration
 from tests.core.agent.owner.test_presence import ASKED, CLOSED, DESKTOP, NOW
@@ -39,7 +39,7 @@ def test_lock_is_only_for_a_loan_or_the_wait_for_it(subtests: pytest.Subtests) -
         ("the window is over", attrs.evolve(ASKED, wake_at=NOW + 700 * MINUTE), 720, Sleep.ALLOWED),
     ):
         with subtests.test(name):
-            assert wanted_sleep(node, NOW + minutes * MINUTE, owner_there=False) is state
+            assert sleep_asked_by(node, NOW + minutes * MINUTE, owner_there=False) is state
 
 
 def test_timer_leaves_time_for_the_absence_and_does_not_repeat() -> None:
