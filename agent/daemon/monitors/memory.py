@@ -1,7 +1,6 @@
 """The agent's part of `ownerFirst`: the unit has no network, so the two share files (ADR/0056)."""
 
 import os
-import time
 from pathlib import Path
 from threading import Event, Thread
 from typing import Final
@@ -18,14 +17,12 @@ from fivespot.agent.kube.client import NodeClient
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.events import ShortageRead
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.resources.own_pods import OwnPods
+from fivespot.core.agent.resources.own_pods import ListSchedule, OwnPods
 
 _CHECK: Final = 0.2
 """Seconds between two reads of the unit's words. A Job counts a pod a second or two after its end."""
-_FIRST_LIST: Final = 2.0
-_LAST_LIST: Final = 300.0
-"""Seconds between two lists of the pods. They double, because DaemonSets start soon after a join."""
-_RETRY: Final = 30.0
+_IDLE_CHECK: Final = 2.0
+"""The same between two loans."""
 _PART: Final = "own pods"
 
 
@@ -52,6 +49,8 @@ class MemoryMonitor:
         self._loan: str | None = None
         """The Node's `loan_id`; None without a Node, or without the unit."""
         self._changed = Event()
+        self._schedule = ListSchedule()
+        self._words = ""
         self._thread = Thread(target=self._run, name="memory", daemon=True)
 
     def is_owner_first(self) -> bool:
@@ -86,21 +85,26 @@ class MemoryMonitor:
         return words
 
     def _run(self) -> None:
-        said, wait, list_at = self._read_shortage(), _FIRST_LIST, 0.0
         while True:
-            if self._changed.wait(_CHECK if self._loan else _FIRST_LIST):
-                self._changed.clear()
-                wait, list_at = _FIRST_LIST, 0.0
-            if (words := self._read_shortage()) != said:
-                # The unit may have named the new pod of a DaemonSet.
-                said, list_at = words, min(list_at, time.monotonic() + _FIRST_LIST)
-            if time.monotonic() >= list_at:
-                wait = wait if self._list() else min(wait, _RETRY)
-                list_at, wait = time.monotonic() + wait, min(2 * wait, _LAST_LIST)
+            self._changed.wait(_CHECK if self._loan else _IDLE_CHECK)
+            self._poll()
+
+    def _poll(self) -> None:
+        """Read the unit's words, and list the pods if that is due."""
+        if self._changed.is_set():
+            self._changed.clear()
+            self._schedule = ListSchedule()
+        if (words := self._read_shortage()) != self._words:
+            self._words = words
+            self._schedule = self._schedule.after_shortage(self._store.clocks().awake)
+        if self._store.clocks().awake >= self._schedule.due_at:
+            succeeded = self._list()
+            self._schedule = self._schedule.after_list(self._store.clocks().awake, succeeded=succeeded)
 
     def _list(self) -> bool:
         """Bring the file up to date, and return whether that has worked."""
-        before, problem = read_own_pods(self._file), ""
+        before = read_own_pods(self._file)
+        problem = ""
         own = attrs.evolve(before, closed=self._loan == "")
         try:
             self._write(before, own)

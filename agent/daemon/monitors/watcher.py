@@ -66,7 +66,7 @@ class Watcher:
         """Watch until an exception, such as the SystemExit of a signal."""
         try:
             while True:
-                if time.monotonic() >= self._check_at:
+                if self._store.clocks().awake >= self._check_at:
                     self.check()
                 self.poll()
         finally:
@@ -85,7 +85,7 @@ class Watcher:
 
     def check(self) -> None:
         """Send the state of the list and of the host, and begin the scan that follows from it."""
-        now = time.monotonic()
+        now = self._store.clocks().awake
         self._check_at = now + _CHECK_INTERVAL
         if self._choice is Choice.AUTO and self._detector.name is Choice.POLL and now >= self._retry_at:
             self._replace_detector()
@@ -153,7 +153,7 @@ class Watcher:
             self._store.send(ScanFinished(hidden=hidden, owner_first=self._host.memory.is_owner_first()))
 
     def _open_detector(self) -> Detector:
-        self._retry_at = time.monotonic() + _DETECTOR_RETRY
+        self._retry_at = self._store.clocks().awake + _DETECTOR_RETRY
         detector = open_detector(self._choice, self._procfs, self._config.poll_interval.total_seconds())
         self._telemetry.use_detector(detector.name, detector.reason)
         return detector

@@ -12,6 +12,10 @@ from fivespot.core.names import MIRROR_POD
 OWN_PODS_NAME: Final = "own-pods.json"
 """Of the file, which is beside the agent's socket."""
 _QOS_GROUP: Final = re.compile(r"(.*-)?(burstable|besteffort)(\.slice)?")
+_FIRST_WAIT: Final = 2.0
+_LAST_WAIT: Final = 300.0
+"""Seconds between two lists of the pods. They double, because DaemonSets start soon after a join."""
+_RETRY: Final = 30.0
 
 
 @attrs.frozen
@@ -24,6 +28,23 @@ class OwnPods:
     def encoded(self) -> bytes:
         """Return the content of the file."""
         return json.dumps({"uids": sorted(self.uids), "closed": self.closed}).encode()
+
+
+@attrs.frozen
+class ListSchedule:
+    """When the agent lists the pods next, and for how many seconds it waits after that. Each loan has one."""
+
+    due_at: float = 0.0
+    wait: float = _FIRST_WAIT
+
+    def after_list(self, now: float, *, succeeded: bool) -> "ListSchedule":
+        """Return the schedule after a list."""
+        wait = self.wait if succeeded else min(self.wait, _RETRY)
+        return ListSchedule(now + wait, min(2 * wait, _LAST_WAIT))
+
+    def after_shortage(self, now: float) -> "ListSchedule":
+        """Return the schedule after new words of `owner-first`. They may name the new pod of a DaemonSet."""
+        return ListSchedule(min(self.due_at, now + _FIRST_WAIT), self.wait)
 
 
 def own_pods_in(text: str) -> OwnPods:
