@@ -62,7 +62,12 @@ class SteppedAgent:
     """
 
     def __init__(
-        self, folder: Path, clock: HostClocks | None = None, listed: str | None = STEAM, **settings
+        self,
+        folder: Path,
+        clock: HostClocks | None = None,
+        listed: str | None = STEAM,
+        choice: Choice = Choice.POLL,
+        **settings,
     ) -> None:
         self.folder = folder
         self.clock = clock or HostClocks()
@@ -84,7 +89,7 @@ class SteppedAgent:
         around = Surroundings(
             new_client=self._new_client,
             procfs=Procfs(str(folder / "processes")),
-            choice=Choice.POLL,
+            choice=choice,
             processor_times=lambda: processor_times("user.slice", folder / "cgroups"),
             files=StateFiles(
                 folder / "state/reclaim.toml", WaitingFile(folder / "agent.waiting", "here"), self.telemetry

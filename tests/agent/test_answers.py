@@ -40,11 +40,12 @@ def test_only_allowed_users_request_the_host(tmp_path: Path, logind: Logind) -> 
     async def story(scene: Scene) -> None:
         logind.log_in("desk")
         lend(scene, 3600)
-        for question in ("request", KEEP, "cancel"):
+        for question in ("request", "keep 1", "cancel"):
             assert not await says(scene, question, "Only root and members", 7)
-        assert not await says(scene, "keep 99999999999", "more than a week")
+        assert not await says(scene, "keep 9999999999999999", "more than a week")
         assert not await says(scene, "keep 1", "has passed")
-        assert not await says(scene, "keep", "does not know this command")
+        for unknown in ("keep", "stay 1"):
+            assert not await says(scene, unknown, "does not know this command")
         assert (scene.patches(), scene.stepped.log.getvalue().count("uid=7")) == (0, 3)
         for ids in ((0,), (logind.uid,), (7, 5200)):
             lend(scene, 3600)

@@ -10,10 +10,14 @@ from pathlib import Path
 import pytest
 
 from fivespot.adapters.kube.client.errors import ApiError, Conflict
+from fivespot.agent.daemon.effects.node import call_node
 from fivespot.agent.kube.access import find_access
 from fivespot.agent.kube.client import NodeClient, _node
+from fivespot.core.agent.actions import ReadNode
+from fivespot.core.agent.events import Failure
 from fivespot.core.agent.node import NodeState
-from fivespot.core.names import AGENT_HEARTBEAT
+from fivespot.core.instant import format_instant
+from fivespot.core.names import AGENT_HEARTBEAT, KEPT_UNTIL
 from fivespot.core.protocol.heartbeat import Heartbeat
 from tests.agent.nodes import Scene, run
 from tests.agent.test_away import MORNING
@@ -89,5 +93,33 @@ def test_changed_node_refuses_what_depends_on_its_loan(tmp_path: Path, is_plain:
         with closing(NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))) as client:
             await asyncio.to_thread(try_writes, client, scene.stepped.state.node)
         assert set(scene.annotations()) == (set() if is_plain else {AGENT_HEARTBEAT})
+
+    run(story, tmp_path)
+
+
+def test_end_of_a_keep_follows_a_set_clock(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        close(scene)
+        end = scene.clock.now.replace(microsecond=500_000) + timedelta(hours=3)
+        scene.clock.now -= timedelta(days=1)
+        scene.stepped.keep(end - timedelta(days=1))
+        scene.clock.now += timedelta(days=1)
+        await scene.sync()
+        assert scene.annotations()[KEPT_UNTIL] == format_instant(end.replace(microsecond=0))
+
+    run(story, tmp_path)
+
+
+def test_each_status_becomes_its_kind_of_failure(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        with closing(NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))) as client:
+            for status, reason, failure in (
+                (409, "Conflict", Failure.CONFLICT),
+                (403, "Forbidden", Failure.REFUSED),
+                (422, "Invalid", Failure.REFUSED),
+                (500, "InternalError", Failure.OTHER),
+            ):
+                scene.api.faults.add(Answer(status, reason))
+                assert (await asyncio.to_thread(call_node, client, ReadNode())).failure is failure
 
     run(story, tmp_path)

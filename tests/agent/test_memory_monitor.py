@@ -2,9 +2,11 @@
 
 import asyncio
 from pathlib import Path
+from types import SimpleNamespace
 
 from fivespot.adapters.node.originals import kernel_text
 from fivespot.adapters.node.weights import SHORTAGE
+from fivespot.core.agent.node import HostIdentity
 from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME, OwnPods, own_pods_in
 from tests.agent.nodes import Scene, run
 from tests.agent.stepped import SteppedAgent
@@ -86,5 +88,84 @@ def test_list_of_pods_delays_no_request_and_loses_no_pod(tmp_path: Path) -> None
         assert scene.stepped.loan.problem == ""
         assert own_pods_in(kernel_text(file)) == OwnPods(frozenset({"known"}))
         scene.kubeconfig.unlink()  # the thread outlives this server
+
+    run(story, tmp_path)
+
+
+def without_thread(agent: SteppedAgent):
+    """Return a function for one turn of the monitor's thread, which then never starts."""
+    (agent.folder / "owner-first").mkdir()
+    monitor = agent.daemon.watcher._host.memory
+    monitor._thread = SimpleNamespace(ident=1)
+
+    async def turn(seconds: float = 0) -> OwnPods:
+        agent.clock.advance(seconds)
+        agent.check()
+        await asyncio.to_thread(monitor._poll)
+        return own_pods_in(kernel_text(agent.folder / "own-pods.json"))
+
+    return turn
+
+
+def test_pods_are_listed_when_due_and_at_each_loan(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        turn = without_thread(scene.stepped)
+        close(scene)
+        await scene.sync()
+        for _ in range(6):
+            await turn(100)
+        own = frozenset({add_pod(scene, "desk-7", "DaemonSet")})
+        await scene.sync()
+        assert await turn(50) == OwnPods(closed=True)
+        lend(scene)
+        await scene.sync()
+        assert await turn() == OwnPods(own)
+        for _ in range(6):
+            await turn(100)
+        scene.api.world.store.get("pods", ("default", "daemonset-desk-7"))["metadata"]["ownerReferences"] = []
+        (tmp_path / "owner-first" / SHORTAGE).write_text("end=new")
+        assert [await turn(), await turn(3)] == [OwnPods(own), OwnPods()]
+
+    run(story, tmp_path)
+
+
+def test_new_pods_and_an_old_state_are_both_stored(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        turn = without_thread(scene.stepped)
+        own = frozenset({add_pod(scene, "desk-7", "DaemonSet")})
+        (tmp_path / "own-pods.json").write_bytes(OwnPods(closed=True).encoded())
+        await scene.sync()
+        assert await turn() == OwnPods(own)
+
+    run(story, tmp_path)
+
+
+def test_pods_of_another_hosts_node_are_not_listed(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        turn = without_thread(scene.stepped)
+        add_pod(scene, "desk-7", "DaemonSet")
+        close(scene)
+        await scene.sync()
+        assert await turn() == OwnPods()
+
+    run(story, tmp_path, host=HostIdentity(machine_id="other"))
+
+
+def test_host_without_the_unit_starts_no_monitor(tmp_path: Path) -> None:
+    agent = SteppedAgent(tmp_path, listed='match_commands = ["steam"]')
+    agent.reads(LENT)
+    agent.check()
+    host = agent.daemon.watcher._host
+    assert (host.memory._thread.ident, host.sessions._thread.ident) == (None, None)
+
+
+def test_file_that_cannot_be_written_is_reported(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        turn = without_thread(scene.stepped)
+        scene.stepped.daemon.watcher._host.memory._file = tmp_path / "missing/own-pods.json"
+        close(scene)
+        await scene.sync()
+        await turn()
+        assert "own pods failed" in scene.stepped.telemetry.readiness()[1]
 
     run(story, tmp_path)

@@ -338,3 +338,39 @@ def test_exception_that_has_ended_spares_no_hang(proc: Path) -> None:
     hang(proc / "7/cmdline")
     host.programs.report_again()
     assert host.scan() == ["java"]
+
+
+def test_oldest_late_read_shows_a_hang(proc: Path) -> None:
+    host = Host(proc, "java")
+    for pid in (7, 8):
+        start(proc, pid, "java", hangs="cgroup")
+        before = time.monotonic()
+        host.programs.examine(pid, announced=True)
+    assert host.programs.waits_since < before
+
+
+@pytest.mark.parametrize(("file", "old", "new"), [("stat", " 70 ", " 71 "), ("stat", "(java)", "(javaw)")])
+def test_exception_spares_no_other_program_of_its_pid(proc: Path, file: str, old: str, new: str) -> None:
+    start(proc, 7, "java GradleDaemon")
+    host = Host(proc, "java", "except:GradleDaemon")
+    host.scan()
+    path = proc / "7" / file
+    path.write_text(path.read_text().replace(old, new))
+    hang(proc / "7/cmdline")
+    assert host.scan() == ["java"]
+
+
+def test_guess_outlasts_a_new_list(proc: Path) -> None:
+    start(proc, 7, "steam", hangs="cmdline")
+    host = Host(proc, "steam")
+    host.scan()
+    host.programs.use(config_from(origins(["steam", "java"])))
+    assert host.programs.any_runs()
+
+
+def test_name_of_a_program_stays_on_its_line(proc: Path) -> None:
+    fake_process(proc, 7, comm=b"steam\nx", argv=[b"steam"], exe="/bin/steam")
+    host = Host(proc, "steam")
+    host.scan()
+    line = json.loads(host.log.getvalue())
+    assert (line["comm"], line["exe"]) == ("steam x", "/bin/steam")

@@ -12,6 +12,7 @@ from types import SimpleNamespace
 import pytest
 
 from fivespot.adapters.node.detector import Choice, Detector
+from fivespot.agent.daemon.answers import open_socket
 from fivespot.agent.daemon.effects.action_queue import ActionQueue
 from fivespot.agent.daemon.effects.process import log_or_exit
 from fivespot.agent.daemon.monitors.clock import send_ticks
@@ -22,6 +23,7 @@ from fivespot.core.agent.events import NodeRead, StatusAsked, Tick
 from fivespot.core.agent.view import loan_of
 from tests.agent.stepped import SteppedAgent
 from tests.core.agent.owner.test_presence import CLOSED
+from tests.support.controlplane.waiting import wait_until
 from tests.support.gobuild.programs import skip_or_fail
 
 
@@ -135,3 +137,23 @@ def test_log_has_level_and_fields_of_its_action() -> None:
     assert {"fivespot_agent_matches_total 1", "fivespot_agent_requests_total 2"} < set(
         telemetry.metrics().splitlines()
     )
+
+
+def test_running_agent_has_a_clock_beside_its_watcher(tmp_path: Path) -> None:
+    def wait(_timeout: float) -> None:
+        agent.clock.advance(60)
+        agent.daemon._ticks.put(ScheduleTick(0))
+        wait_until(lambda: agent.state.lifetime.hang_seen_at, seconds=20, what="a tick", every=0.005)
+        raise SystemExit
+
+    agent = SteppedAgent(tmp_path)
+    agent.daemon.watcher._detector = Detector(Choice.NETLINK, "", SimpleNamespace(wait=wait, close=int))
+    with pytest.raises(SystemExit):
+        agent.daemon.run()
+
+
+def test_agent_without_a_socket_says_why(tmp_path: Path) -> None:
+    telemetry = Telemetry(as_json=False, stream=(log := io.StringIO()))
+    (tmp_path / "file").touch()
+    assert open_socket(tmp_path / "file/socket", telemetry) is None
+    assert "`status` and `request` are not available" in log.getvalue()

@@ -316,3 +316,73 @@ def test_load_that_is_not_measured_is_not_away(tmp_path: Path) -> None:
         # Without a limit, the problem keeps only a Node with `onLoad` closed.
         assert agent.loan.signs == (set() if node is CLOSED else {Sign.UNKNOWN})
         assert problem in status(agent)
+
+
+def test_running_watcher_checks_the_host_once_a_second(tmp_path: Path) -> None:
+    def wait(_timeout: float) -> None:
+        checks.append(agent.state.watch.checked_at)
+        agent.clock.advance(0.4)
+        if len(checks) == 7:
+            raise SystemExit
+
+    agent = SteppedAgent(tmp_path)
+    checks, closed = [], []
+    source = SimpleNamespace(wait=wait, close=lambda: closed.append(True))
+    agent.daemon.watcher._detector = Detector(Choice.NETLINK, "", source)
+    with pytest.raises(SystemExit):
+        agent.daemon.watcher.run()
+    assert (len(set(checks)), closed) == (3, [True])
+
+
+@pytest.mark.parametrize(
+    ("choice", "name", "tries"),
+    [
+        (Choice.AUTO, Choice.POLL, True),
+        (Choice.AUTO, Choice.NETLINK, False),
+        (Choice.POLL, Choice.POLL, False),
+    ],
+)
+def test_only_a_fallback_to_polling_is_tried_again(tmp_path: Path, choice, name, tries: bool) -> None:
+    agent = SteppedAgent(tmp_path, choice=choice)
+    watcher = agent.daemon.watcher
+    watcher._detector.source.close()
+    closed = []
+    watcher._detector = Detector(name, "", SimpleNamespace(close=lambda: closed.append(True)))
+    for seconds, is_replaced in ((290, False), (20, tries)):
+        agent.clock.advance(seconds)
+        agent.check()
+        assert bool(closed) is is_replaced
+    agent.close()
+
+
+def test_program_is_reported_once_in_each_loan(agent: SteppedAgent) -> None:
+    agent.start_program(8)
+    for number, since in enumerate(("x", "y"), 1):
+        for _ in range(3):
+            agent.reads(attrs.evolve(LENT, lent_since=since))
+        agent.watch(35, every=5)
+        assert agent.telemetry.matches == number
+    assert "steam runs pid=8 field=" in agent.log.getvalue()
+
+
+def test_late_read_is_awaited_without_a_pause(agent: SteppedAgent) -> None:
+    agent.start_program(8)
+    hang(pipe := agent.folder / "processes/8/cgroup")
+    watcher = agent.daemon.watcher
+    watcher._programs.examine(8, announced=True)
+    try:
+        assert watcher._longest_wait() < 0.1
+    finally:
+        wait_until(
+            lambda: release(pipe) or watcher.poll() or watcher._programs.is_done,
+            seconds=60,
+            what="the read",
+            every=0,
+        )
+
+
+def test_single_scan_finds_a_running_program(tmp_path: Path) -> None:
+    agent = SteppedAgent(tmp_path, dry_run=True, once=True)
+    agent.start_program(8)
+    agent.daemon.run_once()
+    assert agent.telemetry.matches == 1

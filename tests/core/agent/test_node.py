@@ -49,3 +49,19 @@ def test_node_is_read_by_the_clock_of_the_host() -> None:
     assert node.wanted_until == node.kept_until == node.wake_at == node.awake_until == now
     assert (node.age, node.lent_for, node.cordoned, node.claimed, node.pods) == (60, 0, True, True, None)
     assert node.identity == HostIdentity(machine_id="m", system_uuid="s", boot_id="b")
+
+
+@pytest.mark.parametrize(("ahead", "skew"), [(5, 0), (-5, 0), (6, 6), (-6, -6)])
+def test_small_difference_of_the_clocks_is_none(ahead: int, skew: int) -> None:
+    now = datetime(2027, 1, 1, tzinfo=UTC)
+    node = node_state({"metadata": {"uid": "u", "resourceVersion": "1"}}, now + timedelta(seconds=ahead), now)
+    assert (node.skew.total_seconds(), node.age) == (skew, 0)
+
+
+def test_node_is_read_without_the_time_of_its_server() -> None:
+    now = datetime(2027, 1, 1, tzinfo=UTC)
+    annotations = {names.LENT_SINCE: "2027-01-01T00:00:00Z", names.ON_LOAD: "500m"}
+    node = node_state(
+        {"metadata": {"uid": "u", "resourceVersion": "1", "annotations": annotations}}, None, now
+    )
+    assert (node.skew, node.lent_for, node.load_limit) == (timedelta(), None, 0.5)

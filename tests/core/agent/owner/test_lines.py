@@ -1,11 +1,18 @@
 """Each line of the agent's answers, in its order: a script may read them by their position."""
 
+from datetime import UTC, timedelta
+
 import attrs
 import pytest
 
 from fivespot.core.agent.config.file import AgentConfig, parse
 from fivespot.core.agent.config.node_list import SOURCE
-from fivespot.core.agent.owner.by_hand import answer_to_request, answer_to_until, has_nothing_to_keep
+from fivespot.core.agent.owner.by_hand import (
+    answer_to_cancel,
+    answer_to_request,
+    answer_to_until,
+    has_nothing_to_keep,
+)
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.owner.sleep import Sleep
@@ -82,6 +89,44 @@ STATUS = {
         BEGUN,
         "does not manage",
     ),
+    "closed with a pod, without consent": (
+        loan(attrs.evolve(BUSY, managed=False)),
+        "still runs on it",
+        IN_DOUBT,
+        NO_REQUEST,
+        NOT_ASKED,
+        "does not manage",
+    ),
+    "held, with a pod": (
+        loan(attrs.evolve(BUSY, hold=Cause.PRESENCE, away_for=ASKED.away_for)),
+        NOT_LENT,
+        LISTED,
+        NO_REQUEST,
+        "held for you",
+        "away for 1m",
+    ),
+    "lent, with an old hold": (
+        loan(attrs.evolve(LENT, hold=Cause.BY_HAND)),
+        IS_LENT,
+        LISTED,
+        NO_REQUEST,
+        BEGUN,
+    ),
+    "requested from Cluster API": (
+        loan(attrs.evolve(requested(JOINED, 1), hold=Cause.BY_HAND)),
+        IS_LENT,
+        LISTED,
+        "is unanswered",
+        LAST_RESORT,
+        BEGUN,
+    ),
+    "a keep whose Node is gone": (
+        loan(None, waiting_until=MORNING, was_delivered=True),
+        NOT_LENT,
+        LISTED,
+        "You keep it",
+    ),
+    "a keep that no Node has had": (loan(None, waiting_until=MORNING), NOT_LENT, LISTED, "keeps trying"),
     "kept": (loan(KEPT), NOT_LENT, LISTED, "You keep it"),
     "a refused keep": (loan(CLOSED, waiting_until=MORNING, refused=True), NOT_LENT, LISTED, "refuses it"),
     "a waiting keep": (
@@ -142,3 +187,42 @@ def test_request_in_doubt_fails_and_promises_nothing(subtests: pytest.Subtests) 
 def test_until_fails_while_the_node_has_another_end() -> None:
     assert not answer_to_until(loan(KEPT, waiting_until=NOW)).ok
     assert "does not show your end" in answer_to_until(loan(CLOSED)).lines[-1]
+
+
+def test_text_of_others_stays_on_its_line() -> None:
+    text = "one\ntwo"
+    node = attrs.evolve(requested(LENT, 1), reason=text, wake_at=NOW)
+    config = AgentConfig(triggers=(UNLOCK,))
+    for state, count in (
+        (loan(node, alarm_problem=text), 4),
+        (loan(None, problem=text), 3),
+        (loan(None, problem=text, runs_kubernetes=True), 3),
+    ):
+        lines = status_lines(state, config, why_blind=text, failures={UNLOCK: text})
+        assert "|".join(lines).count("one two") == count
+
+
+def test_trigger_is_only_a_hope_without_consent() -> None:
+    lines = status_lines(loan(attrs.evolve(LENT, managed=False)), AgentConfig(triggers=(UNLOCK,)))
+    assert "desktop should give" in " ".join(lines)
+
+
+@pytest.mark.parametrize(
+    ("node", "since"),
+    [
+        (LENT, " on Tuesday 2027-03-23 at 18:00."),
+        (attrs.evolve(JOINED, age=61), " on Tuesday 2027-03-23 at 18:59."),
+        (attrs.evolve(LENT, lent_for=-60), "."),
+    ],
+)
+def test_status_names_the_start_of_the_loan(node, since: str) -> None:
+    assert list(status_lines(loan(node), AgentConfig(), UTC))[-1].endswith(f"{BEGUN}{since}")
+
+
+def test_time_of_a_removed_request_is_not_overdue() -> None:
+    assert loan(attrs.evolve(LENT, requested_at=NOW - timedelta(hours=1))).overdue_since is None
+
+
+def test_until_and_cancel_say_what_remains() -> None:
+    assert "--until has no effect" in answer_to_until(loan(requested(JOINED, 1))).lines[-1]
+    assert answer_to_cancel(loan(KEPT), loan(CLOSED)).lines[0].endswith("may be lent by its schedule.")

@@ -38,6 +38,11 @@ def test_window_begins_again_after_a_suspend() -> None:
     assert (woken.sign(0.5), woken.after(3602, {"a": 16}).sign(0.5)) == (Sign.UNKNOWN, Sign.LOAD)
 
 
+def test_load_is_averaged_over_all_of_a_longer_time() -> None:
+    assert Usage().cores == 0
+    assert Usage().after(0, {"a": 0}).after(20, {"a": 20}).after(40, {"a": 40}).cores == 1
+
+
 def test_only_the_growth_of_a_known_group_counts() -> None:
     usage = (
         Usage().after(0, {"a": 500, "gone": 900, "anew": 700}).after(30, {"a": 503, "new": 800, "anew": 1})

@@ -38,6 +38,7 @@ GREETER = attrs.evolve(DESKTOP, role="greeter", uid=100)
         ("lock-enabled", "false", None, 900),
         ("disable-lock-screen", "true", None, 900),
         ("ac-type", "'nothing'", 300, None),
+        ("ac-type", "'hibernate'", 300, 900),
         ("ac-timeout", "0", 300, None),
     ],
 )
@@ -54,15 +55,17 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
         return {"programs": set(programs), "gnome": {}}
 
     late = node(wake_at=None, away_for=Duration.parse("10m"))
+    no_lock = {"gnome": {1000: IdleTimes(lock=None, suspend=900)}}
+    console = {"sessions": [attrs.evolve(DESKTOP, type="tty")]}
     for name, changes, words in (
         ("the README's desk", {}, []),
         ("no timer asked for", node(wake_at=None), ["set spec.reclaim.wakeUp"]),
         ("asleep first", late, ["wakeUp", "after 15 minutes without input, but it is lent only after 15"]),
         ("the greeter has no time to the lock", late | {"sessions": [GREETER]}, ["wakeUp"]),
         ("a loan of Cluster API", {"node": attrs.evolve(LENT, lent_since="")}, ["spec.reclaim.keepAwake"]),
-        ("no lock", {"gnome": {1000: IdleTimes(lock=None, suspend=900)}}, ["does not lock by itself"]),
+        ("no lock", no_lock, ["does not lock by itself"]),
         ("unknown settings", {"gnome": {1000: None}}, ["cannot be read"]),
-        ("console", {"sessions": [attrs.evolve(DESKTOP, type="tty")]}, ["text console"]),
+        ("console", console, ["text console, so the host is not lent before"]),
         ("SSH", {"sessions": [attrs.evolve(DESKTOP, type="tty", seat="")]}, []),
         ("xfce4-screensaver", desktop("xfce4-screensav"), ["xfce4-screensaver does not tell"]),
         ("the same without onUnlock", desktop("xfce4-screensav") | {"on_unlock": False}, []),
@@ -76,6 +79,26 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
         ("held by hand", node(hold=Cause.BY_HAND), ["was taken back"]),
         ("held until the absence", node(hold=Cause.PRESENCE), []),
         ("battery", {"needed": Sleep.ON_BATTERY}, ["on battery"]),
+        ("lid", {"needed": Sleep.LID_CLOSED}, ["lid is closed"]),
+        (
+            "battery in a loan",
+            {"needed": Sleep.ON_BATTERY, "node": attrs.evolve(LENT, awake_until=NOW), "gnome": {}},
+            ["on battery"],
+        ),
+        ("battery by day", {"needed": Sleep.ON_BATTERY, "gnome": {}} | node(wake_at=None), []),
+        ("held without awayFor", node(hold=Cause.PRESENCE, away_for=None), ["was taken back"]),
+        ("a program without awayFor", node(away_for=None) | {"matches": ["steam"]}, []),
+        ("no unlock without awayFor", node(away_for=None) | desktop("sway"), ["an unlock does not give"]),
+        ("no loan with awayFor", desktop("sway"), ["only after a logout"]),
+        ("console without awayFor", node(away_for=None) | console, ["stays lent under that user"]),
+        ("no lock, and logged out", no_lock | {"sessions": [attrs.evolve(DESKTOP, state="closing")]}, []),
+        ("no lock, over SSH", no_lock | {"sessions": [attrs.evolve(DESKTOP, type="tty", seat="")]}, []),
+        ("the lock does not count without onUnlock", late | {"on_unlock": False}, ["wakeUp"]),
+        (
+            "a greeter beside the desktop",
+            late | {"sessions": [DESKTOP, GREETER]},
+            ["wakeUp", "only after 15"],
+        ),
         ("no alarm clock", {"has_alarm_clock": False}, ["no alarm clock"]),
         ("no timer", {"has_timer": False}, ["systemd has no timer"]),
     ):

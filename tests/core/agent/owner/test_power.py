@@ -48,6 +48,7 @@ def test_closed_lid_follows_the_rules_of_logind(subtests: pytest.Subtests) -> No
         ("second screen", {"Docked": True}, plasma, Lid.OPEN),
         ("dock that sleeps", {"Docked": True, "HandleLidSwitchDocked": "suspend"}, gnome, Lid.CLOSED),
         ("laptop as a server", {"HandleLidSwitch": "ignore"}, plasma, Lid.OPEN),
+        ("the lid only locks", {"HandleLidSwitch": "lock"}, gnome, Lid.OPEN),
         ("spared on mains", spared | {"OnExternalPower": True}, gnome, Lid.OPEN),
         ("not spared on battery", spared | {"OnExternalPower": False}, gnome, Lid.CLOSED),
     ):

@@ -115,3 +115,29 @@ def test_local_session_counts_only_with_its_seat(subtests: pytest.Subtests) -> N
 def test_only_the_active_local_user_is_at_the_desk(other: dict) -> None:
     assert is_at_desk(1000, [attrs.evolve(DESKTOP, **other), attrs.evolve(DESKTOP, type="tty")])
     assert not is_at_desk(1000, [attrs.evolve(DESKTOP, **other)])
+
+
+def test_short_away_for_counts_as_ten_seconds() -> None:
+    node = attrs.evolve(ASKED, away_for=Duration.parse("1s"))
+    assert [AWAY in said(watched((it, None)), node) for it in (10, 11)] == [False, True]
+
+
+def test_console_counts_as_a_lock_that_is_not_reported() -> None:
+    assert [LOCK_UNREPORTED in said(watched((1, it))) for it in (Sign.CONSOLE, Sign.UNLOCKED)] == [
+        True,
+        False,
+    ]
+
+
+def test_gap_keeps_the_known_signs() -> None:
+    assert watched((1, Sign.PROGRAM)).interrupted().signs == {Sign.PROGRAM, Sign.UNKNOWN}
+
+
+@pytest.mark.parametrize("other", [{}, {"type": "tty"}, {"remote": True}])
+def test_only_a_local_desktop_is_displaced(other: dict) -> None:
+    behind = attrs.evolve(DESKTOP, active=False, **other)
+    assert behind.beside([behind, attrs.evolve(DESKTOP, role="greeter")]).displaced is (not other)
+
+
+def test_lock_of_a_remote_terminal_makes_it_no_desktop() -> None:
+    assert not attrs.evolve(DESKTOP, type="tty", remote=True, has_locked=True).is_desktop

@@ -1,6 +1,7 @@
 """Which pods are a Node's own, and how the unit finds their control groups."""
 
 from fivespot.core.agent.resources.own_pods import (
+    ListSchedule,
     OwnPods,
     has_pod_groups,
     own_pods_in,
@@ -34,3 +35,16 @@ def test_broken_file_spares_no_pod() -> None:
     own = OwnPods(frozenset({UID}), closed=True)
     assert own_pods_in(own.encoded().decode()) == own
     assert {own_pods_in(text) for text in ("", "[]", '{"uids": 1, "closed": true}', "{}")} == {OwnPods()}
+
+
+def test_lists_become_rare_unless_one_fails() -> None:
+    schedule = ListSchedule()
+    waits = []
+    for succeeded in (False, *[True] * 9, False):
+        schedule = schedule.after_list(1000, succeeded=succeeded)
+        waits.append(schedule.due_at - 1000)
+    assert waits == [2, 4, 8, 16, 32, 64, 128, 256, 300, 300, 30]
+
+
+def test_shortage_brings_a_list_forward_but_never_delays_it() -> None:
+    assert [ListSchedule(it).after_shortage(100).due_at for it in (101, 400)] == [101, 102]

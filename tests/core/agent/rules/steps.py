@@ -34,8 +34,9 @@ CONFLICT, REFUSED, OUTAGE = (CallFailed("desk-7", it, it.name) for it in Failure
 class Steps:
     """A state, and the actions that the test has not taken yet."""
 
-    def __init__(self, listed=STEAM, keep=None, waiting=(), **settings) -> None:
+    def __init__(self, listed=STEAM, keep=None, waiting=(), started_after=0, **settings) -> None:
         self.clock = HostClocks(NOW)
+        self.clock.advance(started_after)
         settings = Settings(list_file=None if isinstance(listed, str) else "a file", **settings)
         self.state, actions = start(
             settings, self.clock(), node_name="desk-7", listed=listed, keep=keep, waiting=waiting

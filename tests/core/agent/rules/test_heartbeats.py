@@ -8,12 +8,18 @@ from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.events import (
     Desktop,
     HostChecked,
+    KeepRequested,
     LockAnswered,
+    Matched,
     PowerRead,
     ScanFinished,
     ShortageRead,
 )
+from fivespot.core.agent.owner.keeping import CANCELLED
 from fivespot.core.protocol.duties import UNLOCK
+from fivespot.core.protocol.heartbeat import Heartbeat
+from fivespot.core.protocol.pods import ClosedPods
+from tests.agent.stepped import ROOT
 from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
 from tests.core.agent.rules.steps import CONFLICT, HOUR, LENT, OUTAGE, REFUSED, Steps
 
@@ -79,3 +85,69 @@ def test_only_a_conflict_is_retried_soon(results: tuple, wait: float) -> None:
 def test_waiting_for_the_owner_costs_no_extra_reads() -> None:
     agent = Steps().answer(ASKED).scan()
     assert (words(agent, ASKED), agent.next_sync_in) == (["away-for"], 10)
+
+
+def away(node=ASKED) -> Steps:
+    """Return an agent that has watched the absence of its owner for `awayFor`."""
+    agent = Steps().answer(node).scan()
+    for _ in range(8):
+        agent.clock.advance(9)
+        agent.scan()
+    return agent
+
+
+def test_node_that_lacks_a_cancel_gets_none() -> None:
+    kept = attrs.evolve(LENT, kept_until=NOW - HOUR)
+    agent = Steps().answer(kept).scan().send(KeepRequested(CANCELLED, ROOT))
+    assert agent.answer(kept, REFUSED).take(WriteHeartbeat) == []
+
+
+def test_match_during_a_read_stops_the_heartbeat_of_a_loan() -> None:
+    agent = Steps().answer(LENT).scan().send(Matched("java"))
+    assert agent.answer(LENT).take(WriteHeartbeat) == []
+
+
+def test_single_run_writes_none() -> None:
+    assert words(Steps(once=True).answer(LENT).scan()) is None
+
+
+def test_closed_node_with_pods_is_treated_as_closed() -> None:
+    busy = attrs.evolve(CLOSED, pods=ClosedPods.STOPPABLE)
+    agent = Steps().answer(busy).scan().send(ShortageRead("memory-short"))
+    assert words(agent, busy) is None
+    assert words(agent, attrs.evolve(ASKED, pods=ClosedPods.STOPPABLE)) == ["away-for"]
+
+
+def test_unchanged_heartbeat_is_renewed_after_two_minutes() -> None:
+    agent = Steps().answer(LENT).scan().answer(LENT)
+    node = attrs.evolve(LENT, heartbeat=agent.call.heartbeat)
+    agent.answer(node)
+    assert [words(agent.wait(70).scan(), node) for _ in range(2)] == [None, []]
+
+
+def test_away_is_withdrawn_without_a_scan() -> None:
+    agent = away().answer(ASKED)
+    said = agent.call.heartbeat
+    node = attrs.evolve(ASKED, heartbeat=said)
+    assert Steps().answer(node).call.heartbeat == attrs.evolve(said, answer=None)
+    assert Steps().answer(attrs.evolve(ASKED, heartbeat=Heartbeat(digest="old"))).call is None
+    agent.answer(node)
+    for _ in range(4):
+        agent.clock.advance(9)
+        agent.send(HostChecked())
+    assert agent.answer(node).call is None, "the scan is old, but the owner is still away"
+
+
+def test_only_a_new_away_makes_the_agent_expect_a_loan() -> None:
+    def wait_after_write(agent: Steps, node) -> float:
+        written = attrs.evolve(node, heartbeat=agent.answer(node).call.heartbeat)
+        return agent.answer(written).next_sync_in
+
+    waiting = attrs.evolve(ASKED, heartbeat=Heartbeat(digest="old"), pods=ClosedPods.STOPPABLE)
+    lent = attrs.evolve(ASKED, closed=False, lent_since="x")
+    assert wait_after_write(away(lent), lent) == 10
+    agent = away(waiting)
+    assert wait_after_write(agent, waiting) == 0.5
+    node = agent.state.node
+    assert [agent.wait(it).answer(node).next_sync_in for it in (4, 2)] == [0.5, 10]
+    assert wait_after_write(away(), attrs.evolve(ASKED, heartbeat=node.heartbeat)) == 10

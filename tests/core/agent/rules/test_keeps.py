@@ -3,8 +3,8 @@
 import attrs
 import pytest
 
-from fivespot.core.agent.actions import WriteKeep, WriteRequest
-from fivespot.core.agent.events import KeepRequested
+from fivespot.core.agent.actions import ReadNode, StoreKeep, StoreMatches, WriteKeep, WriteRequest
+from fivespot.core.agent.events import KeepRequested, NodeMissing
 from fivespot.core.agent.node import HostIdentity
 from fivespot.core.agent.owner.authors import Asker
 from fivespot.core.agent.owner.keeping import CANCELLED, Keep
@@ -86,3 +86,56 @@ def test_other_hosts_node_gets_and_gives_no_end() -> None:
 def test_author_outlasts_the_rounding_of_the_end() -> None:
     agent = Steps().send(KeepRequested(END.replace(microsecond=5), Asker(1))).answer(CLOSED, KEPT)
     assert agent.send(KeepRequested(CANCELLED, Asker(2))).state.keeping.overruled_by == 1
+
+
+def test_authors_are_those_of_the_end_that_the_node_has(subtests: pytest.Subtests) -> None:
+    for name, node, author in (
+        ("the same", KEPT, 1),
+        ("the same by another clock", attrs.evolve(CLOSED, kept_until=END - HOUR, skew=HOUR), 1),
+        ("an administrator's", attrs.evolve(CLOSED, kept_until=END + HOUR), None),
+    ):
+        with subtests.test(name):
+            agent = Steps().send(KeepRequested(END, Asker(1))).answer(CLOSED, KEPT, node, node)
+            assert agent.send(KeepRequested(CANCELLED, Asker(2))).state.keeping.overruled_by == author
+
+
+def test_latest_end_of_two_users_is_written() -> None:
+    agent = Steps().send(KeepRequested(END, Asker(1)), KeepRequested(END + HOUR, Asker(2)))
+    assert agent.answer(CLOSED).call.until == END + HOUR
+    assert agent.logged()[0] == "accepted `request --until 2027-03-23T22:00:00Z`"
+
+
+def test_waiting_end_of_another_user_outlasts_a_set_clock() -> None:
+    agent = Steps().send(KeepRequested(END, Asker(1))).wait(3600)
+    agent.clock.now += 24 * HOUR
+    earlier, later = (KeepRequested(agent.clock.now + HOUR * it, Asker(2)) for it in (1.9, 2.1))
+    assert [agent.send(it).state.keeping.overruled_by for it in (earlier, later)] == [1, None]
+
+
+def test_cancel_is_sent_at_once_and_requests_nothing() -> None:
+    agent = Steps().answer(LENT).send(KeepRequested(CANCELLED, ROOT))
+    assert (agent.call, agent.loan.undelivered) == (ReadNode(), False)
+
+
+def test_failed_write_is_reported() -> None:
+    agent = Steps().send(KEEP).answer(CLOSED, REFUSED)
+    assert agent.problems("keep") == ["`request --until` was not written: REFUSED"]
+
+
+def test_keep_without_a_node_is_shown_as_it_was_left() -> None:
+    missing = NodeMissing("desk-7")
+    waiting = Steps().send(KEEP).answer(missing).loan
+    delivered = Steps().answer(KEPT, missing).loan
+    assert [(it.waiting_until, it.was_delivered) for it in (waiting, delivered)] == [
+        (END, False),
+        (END, True),
+    ]
+
+
+def test_files_are_written_only_at_a_change() -> None:
+    assert Steps().answer(CLOSED, LENT).scan().take(StoreKeep | StoreMatches) == []
+
+
+def test_claimed_or_plain_node_of_a_plain_host_stays_managed() -> None:
+    for node in (LENT, attrs.evolve(JOINED, claimed=True)):
+        assert not Steps().answer(CLOSED, node).loan.is_unmanaged

@@ -3,12 +3,34 @@
 import attrs
 import pytest
 
-from fivespot.core.agent.actions import Exit, FindKubernetes, Log, ReadNode, SetTimer, SleepCall, WriteRequest
-from fivespot.core.agent.events import KubernetesSearched, Matched, NodeMissing, NodeRead, Tick
+from fivespot.core.agent.actions import (
+    Exit,
+    FindKubernetes,
+    Log,
+    ReadNode,
+    ScheduleTick,
+    SetProblem,
+    SetTimer,
+    SleepCall,
+    WriteRequest,
+)
+from fivespot.core.agent.config.file import AgentConfig
+from fivespot.core.agent.events import (
+    Desktop,
+    HostChecked,
+    KubernetesSearched,
+    Matched,
+    NodeMissing,
+    NodeRead,
+    Tick,
+)
 from fivespot.core.agent.node import HostIdentity
+from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.rules.requests import expects_request
 from fivespot.core.agent.rules.triggers import load_limit
-from fivespot.core.agent.view import is_fresh, loan_of
+from fivespot.core.agent.view import is_fresh, loan_of, was_requested
+from fivespot.core.protocol.duties import UNLOCK
+from fivespot.core.protocol.pods import ClosedPods
 from tests.core.agent.owner.test_presence import CLOSED, NOW
 from tests.core.agent.rules.steps import CONFLICT, HOUR, JOINED, LENT, OUTAGE, REFUSED, Steps
 
@@ -114,3 +136,81 @@ def test_match_does_not_wait_for_another_hosts_kubelet() -> None:
 def test_match_counts_for_a_node_that_was_new_before_it() -> None:
     agent = Steps().answer(JOINED).send(JAVA).answer(CONFLICT, attrs.evolve(JOINED, uid="newer", age=5))
     assert isinstance(agent.call, WriteRequest)
+
+
+def test_each_match_waits_ten_minutes_for_the_kubelet() -> None:
+    agent = Steps(host=HostIdentity(boot_id="new")).send(JAVA).answer(LENT).wait(500).answer(LENT)
+    agent.send(Matched("later")).answer(LENT)
+    assert [agent.wait(it).answer(LENT, LENT).loan.undelivered for it in (500, 110)] == [True, False]
+
+
+@pytest.mark.parametrize(("pods", "waits"), [(None, False), (ClosedPods.STOPPABLE, True)])
+def test_match_waits_for_the_kubelet_only_beside_pods(pods, waits: bool) -> None:
+    agent = Steps(host=HostIdentity(boot_id="new")).send(JAVA).answer(attrs.evolve(CLOSED, pods=pods))
+    assert agent.loan.undelivered is waits
+
+
+@pytest.mark.parametrize(
+    ("node", "pause"),
+    [(CLOSED, 1), (REQUESTED, 0.1), (attrs.evolve(REQUESTED, closed=True, pods=ClosedPods.STOPPABLE), 0.1)],
+)
+def test_match_without_a_request_delays_the_next(node, pause: float) -> None:
+    assert Steps().send(JAVA).answer(node).send(JAVA).next_sync_in == pause
+
+
+def test_written_request_delays_no_sync() -> None:
+    assert Steps().answer(LENT).send(JAVA).answer(REQUESTED).send(JAVA).call == ReadNode()
+
+
+def test_retries_for_the_owner_stay_frequent() -> None:
+    assert Steps().send(JAVA).answer(*[OUTAGE] * 12).next_sync_in == 1.5
+
+
+def test_tick_is_scheduled_once() -> None:
+    assert len(Steps().answer(CLOSED).wait(1).wait(1).take(ScheduleTick)) == 1
+
+
+def test_only_a_missing_node_of_a_joined_host_is_an_error() -> None:
+    agent = Steps().answer(NodeMissing("desk-7", "no kubeconfig"), NodeMissing("desk-7"))
+    assert [it.level for it in agent.take(SetProblem)[-2:]] == ["info", "error"]
+
+
+def test_sync_with_a_heartbeat_ends_the_problem_of_the_node() -> None:
+    assert Steps().answer(LENT).scan().answer(OUTAGE, LENT).problems("node")[-2:] == ["OTHER", ""]
+
+
+def test_request_of_another_is_not_counted_later() -> None:
+    agent = Steps().answer(LENT).send(JAVA).answer(CONFLICT, CLOSED, REQUESTED)
+    assert sum(it.requests for it in agent.take(Log)) == 0
+    assert was_requested(agent.state)
+
+
+def test_match_belongs_to_the_loan_of_the_last_read() -> None:
+    young = attrs.evolve(LENT, lent_for=0)
+    agent = Steps().answer(young).send(JAVA).answer(OUTAGE).wait(60).answer(young)
+    assert isinstance(agent.call, WriteRequest)
+
+
+def test_unlocked_desktop_replaces_no_waiting_match() -> None:
+    agent = Steps(AgentConfig(triggers=(UNLOCK,))).answer(attrs.evolve(CLOSED, pods=ClosedPods.STOPPABLE))
+    agent.send(JAVA, HostChecked(desktop=Desktop("", Sign.UNLOCKED)))
+    assert [it.reason for it in agent.state.requests.waiting] == ["java"]
+
+
+def test_label_counts_before_the_kubelet_has_reported() -> None:
+    agent = Steps(host=HostIdentity(boot_id="new"), while_labelled=True)
+    agent.answer(NodeMissing("desk-7")).scan().answer(LENT).scan()
+    assert agent.answer(attrs.evolve(LENT, labelled=False)).scan().take(Exit) == [Exit(is_removed=True)]
+
+
+def test_agent_searches_for_kubernetes_every_five_seconds() -> None:
+    agent = Steps(while_labelled=True).answer(NodeMissing("desk-7")).scan()
+    assert agent.call == ReadNode(), "the Node may be back"
+    agent.send(KubernetesSearched(7, "kubelet")).take(FindKubernetes | Log)
+    assert [len(agent.wait(it).scan().take(FindKubernetes)) for it in (4, 2)] == [0, 1]
+    agent.answer(LENT).scan().send(KubernetesSearched(8, "kubelet")).scan()
+    assert agent.logged() == ["the host is in its cluster again; the agent stays installed"]
+
+
+def test_dry_run_never_ends_for_a_hang() -> None:
+    assert [bool(Steps(dry_run=it).wait(40).wait(6).take(Exit)) for it in (False, True)] == [True, False]

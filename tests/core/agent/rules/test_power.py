@@ -1,5 +1,7 @@
 """The sleep lock and the wake timer while logind and systemd take their time."""
 
+from datetime import timedelta
+
 import attrs
 import pytest
 
@@ -12,8 +14,11 @@ from fivespot.core.agent.events import (
     SuspendAnswered,
     TimerAnswered,
 )
+from fivespot.core.agent.node import HostIdentity
 from fivespot.core.agent.owner.power import Lid
 from fivespot.core.agent.owner.sleep import Sleep
+from fivespot.core.agent.rules.sleep_lock import heartbeat_part
+from fivespot.core.protocol.pods import ClosedPods
 from tests.agent.stepped import ROOT
 from tests.core.agent.owner.test_presence import CLOSED, DESKTOP, NOW
 from tests.core.agent.rules.steps import HOUR, LENT, Steps
@@ -97,3 +102,47 @@ def test_retries_of_the_timer_become_rare() -> None:
     agent.send(TimerAnswered("no clock")).wait(10).send(TimerAnswered("no clock")).wait(19)
     assert len(agent.take(SetTimer)) == 2
     assert agent.wait(1).send(TimerAnswered()).problems("wake-up timer") == ["no clock", "no clock", ""]
+
+
+def test_request_before_the_window_ends_the_wait() -> None:
+    wanted = attrs.evolve(CLOSED, wake_at=NOW + HOUR / 60)
+    agent = locked(wanted).send(HostRequested(0)).answer(wanted).send(PowerRead()).wait(6)
+    assert (agent.take(TakeLock), agent.loan.sleep) == ([], Sleep.ALLOWED)
+
+
+def test_request_on_a_closed_node_with_pods_ends_the_wait() -> None:
+    node = attrs.evolve(CLOSED, wake_at=NOW, requested=True, pods=ClosedPods.STOPPABLE)
+    assert Steps().scan().answer(node).take(SleepCall) == []
+
+
+@pytest.mark.parametrize("marks", [{"requested": True}, {"closed": True, "pods": ClosedPods.STOPPABLE}])
+def test_only_an_unrequested_loan_asks_for_the_lock(marks: dict) -> None:
+    assert heartbeat_part(Steps().answer(attrs.evolve(AWAKE, **marks)).state).words == ""
+    assert heartbeat_part(Steps(host=HostIdentity(boot_id="other")).answer(AWAKE).state).words == ""
+
+
+def test_refused_suspend_is_reported_and_tried_again() -> None:
+    closed = PowerRead(lid=Lid.CLOSED_FOR_DESKTOP)
+    agent = locked().wait(5).send(closed, SuspendAnswered("busy")).wait(5).send(closed, SuspendAnswered())
+    assert agent.problems("suspend") == ["the host stays awake although its lid is closed: busy", ""]
+    assert agent.logged() == [
+        "sleep lock: lid closed",
+        "suspending the host: its lid is closed, and 5-Spot has kept it awake",
+    ]
+
+
+@pytest.mark.parametrize("ends_by", ["mains", "a suspend"])
+def test_owed_sleep_ends_with_its_problem(ends_by: str) -> None:
+    agent = locked().answer(CLOSED).send(ON_BATTERY).wait(21).send(PowerRead(on_battery=True, problem="x"))
+    agent.clock.advance(6, asleep=ends_by == "a suspend")
+    agent.wait(0)
+    if ends_by == "mains":
+        agent.send(PowerRead())
+    assert agent.problems("suspend")[-1] == ""
+
+
+def test_timer_moves_in_both_directions() -> None:
+    agent = Steps()
+    for seconds in (600, 590, 600):
+        agent.answer(attrs.evolve(CLOSED, wake_at=NOW + timedelta(seconds=seconds))).send(TimerAnswered())
+    assert [it[-12:] for it in agent.logged()] == ["19:08:00 UTC", "19:07:50 UTC", "19:08:00 UTC"]

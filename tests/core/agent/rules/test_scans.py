@@ -14,10 +14,12 @@ from fivespot.core.agent.events import (
     ScanFinished,
     Unlocked,
 )
+from fivespot.core.agent.node import HostIdentity
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.rules.scans import scan_result
 from fivespot.core.agent.view import status_of
 from fivespot.core.protocol.duties import UNLOCK
+from fivespot.core.protocol.pods import ClosedPods
 from tests.core.agent.owner.test_presence import ASKED, CLOSED
 from tests.core.agent.rules.steps import LENT, STEAM, Steps
 
@@ -102,3 +104,46 @@ def test_problem_of_a_reading_comes_and_goes() -> None:
     assert agent.problems("processes") == ["", "hidepid", ""]
     assert agent.scan(unread_arguments="NFS").scan().problems("arguments") == ["NFS", ""]
     assert agent.scan(desktop=Desktop("no bus")).problems("logind") == [""], "the list has no onUnlock"
+
+
+def test_list_without_a_program_is_not_stored() -> None:
+    empty = attrs.evolve(CLOSED, config="match_commands = []")
+    assert Steps(JAVA).answer(empty).take(StoreList) == [StoreList("")]
+
+
+def test_other_hosts_node_changes_no_list_and_no_trigger() -> None:
+    node = attrs.evolve(CLOSED, config=JAVA, pods=ClosedPods.STOPPABLE)
+    agent = Steps("on_load = true", host=HostIdentity(boot_id="other")).answer(node).scan()
+    assert (agent.take(StoreList), agent.loan.signs) == ([], {Sign.UNKNOWN})
+
+
+def test_closed_node_needs_a_whole_scan_only_for_its_pods() -> None:
+    agent = Steps().answer(LENT).scan().answer(CLOSED).scan()
+    assert len(agent.take(BeginScan)) == 1
+    assert agent.answer(attrs.evolve(CLOSED, pods=ClosedPods.STOPPABLE)).state.is_armed
+
+
+def test_scan_counts_until_the_next_is_overdue() -> None:
+    agent = Steps().scan()
+    assert [scan_result(agent.wait(it).state, agent.clock()) is None for it in (29, 2)] == [False, True]
+
+
+@pytest.mark.parametrize(
+    ("seconds", "asleep", "is_away"),
+    [(0.5, True, True), (2, True, False), (9, False, True), (11, False, False)],
+)
+def test_suspend_or_hang_ends_the_absence_at_once(seconds: float, asleep: bool, is_away: bool) -> None:
+    agent = Steps().scan().wait(1).scan()
+    agent.clock.advance(seconds, asleep=asleep)
+    assert (agent.loan.away > 0) is is_away
+
+
+def test_new_agent_does_not_hang_on_an_old_host() -> None:
+    agent = Steps(started_after=3600)
+    assert "hangs" not in " ".join(status_of(agent.state, agent.clock(), agent.loan))
+
+
+def test_working_logind_is_logged_once() -> None:
+    agent = Steps(AgentConfig(triggers=(UNLOCK,)))
+    found = [len(agent.scan(desktop=Desktop(it)).logged()) for it in ("no bus", "", "")]
+    assert (found, Steps().scan(desktop=Desktop("")).logged()) == ([0, 1, 0], [])
