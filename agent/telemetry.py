@@ -4,13 +4,16 @@ import json
 import sys
 from datetime import UTC, datetime
 from threading import Thread
-from typing import TextIO
+from typing import TYPE_CHECKING, TextIO
 
 from fivespot._version import VERSION
 from fivespot.adapters.telemetry.health import Check, answer
 from fivespot.core.errors import FivespotError
 from fivespot.core.instant import format_instant
 from fivespot.core.text import escape_controls
+
+if TYPE_CHECKING:
+    from socketserver import BaseServer
 
 
 class Telemetry:
@@ -74,7 +77,7 @@ class Telemetry:
             f"fivespot_agent_event_overflows_total {self.overflows}\n"
         )
 
-    def serve(self, address: str, port: int) -> None:
+    def serve(self, address: str, port: int) -> "BaseServer":
         """Serve /metrics and /readyz in a thread. Raise FivespotError if the port cannot be used."""
         from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer  # noqa: PLC0415 - saves memory
 
@@ -98,3 +101,4 @@ class Telemetry:
             message = f"--metrics-port {port} on {address}: {error.strerror}; choose another port"
             raise FivespotError(message) from None
         Thread(target=server.serve_forever, name="metrics", daemon=True).start()
+        return server

@@ -5,12 +5,12 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-SUPPLIES: Final = "/sys/class/power_supply"
+DEVICES: Final = Path("/sys/class")
 
 
-def power_supplies() -> Iterator[dict[str, str]]:
+def power_supplies(devices: Path = DEVICES) -> Iterator[dict[str, str]]:
     """Yield the attributes of each supply that `is_on_battery` needs, as far as it has them."""
-    for supply in Path(SUPPLIES).glob("*"):
+    for supply in devices.glob("power_supply/*"):
         found = {}
         for name in ("type", "scope", "status", "online", "capacity"):
             with suppress(OSError):
@@ -18,6 +18,6 @@ def power_supplies() -> Iterator[dict[str, str]]:
         yield found
 
 
-def has_alarm_clock() -> bool:
+def has_alarm_clock(devices: Path = DEVICES) -> bool:
     """Whether the kernel has a clock that can end a suspend."""
-    return any(Path("/sys/class/rtc").glob("*/wakealarm"))
+    return any(devices.glob("rtc/*/wakealarm"))

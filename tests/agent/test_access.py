@@ -3,6 +3,7 @@
 import asyncio
 import json
 import socket
+import ssl
 from contextlib import closing
 from pathlib import Path
 from typing import Any
@@ -133,3 +134,32 @@ def test_certificate_loads_without_memfd_create(tmp_path: Path, monkeypatch: pyt
     (tmp_path / "pem").write_bytes(issued.certificate)
     with pytest.raises(FivespotError, match="must be PEM, and belong together"):
         find_access(path)
+
+
+def test_server_is_verified_and_key_may_have_its_own_file(tmp_path: Path) -> None:
+    issued = CertificateAuthority().client("system:node:desk-7", ["system:nodes"])
+    (tmp_path / "crt").write_bytes(issued.certificate.rstrip())
+    (tmp_path / "key").write_bytes(issued.key)
+    tls = find_access(
+        kubeconfig(tmp_path / "config", **{"client-certificate": "crt", "client-key": "key"})
+    ).tls
+    assert (tls.verify_mode, tls.check_hostname) == (ssl.CERT_REQUIRED, True)
+
+
+def test_only_the_balancer_has_a_fallback(tmp_path: Path) -> None:
+    places = [kubeconfig(tmp_path / name) for name in ("balanced", "direct", "left over")]
+    assert [find_access(it, places).fallback for it in (None, places[0])] == [places[1], ""]
+    for place in places[:2]:
+        Path(place).unlink()
+        assert find_access(None, places).fallback == ""
+
+
+def test_context_is_guessed_only_if_there_is_one(tmp_path: Path) -> None:
+    path = Path(kubeconfig(tmp_path / "config"))
+    content = json.loads(path.read_text()) | {"current-context": ""}
+    path.write_text(json.dumps(content))
+    assert find_access(str(path)).context.server == "https://10.0.0.1"
+    content["contexts"].append(content["contexts"][0] | {"name": "b"})
+    path.write_text(json.dumps(content))
+    with pytest.raises(NoAccess, match="current-context"):
+        find_access(str(path))

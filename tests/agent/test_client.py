@@ -3,13 +3,15 @@
 import asyncio
 import functools
 import io
+import socket
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
 
-from fivespot.adapters.kube.client.errors import ApiError, Conflict
+from fivespot.adapters.kube.client.errors import ApiError, Conflict, Unavailable
 from fivespot.agent.daemon.effects.node import call_node
 from fivespot.agent.kube.access import find_access
 from fivespot.agent.kube.client import NodeClient, _node
@@ -20,6 +22,7 @@ from fivespot.core.instant import format_instant
 from fivespot.core.names import AGENT_HEARTBEAT, KEPT_UNTIL
 from fivespot.core.protocol.heartbeat import Heartbeat
 from tests.agent.nodes import Scene, run
+from tests.agent.test_access import kubeconfig
 from tests.agent.test_away import MORNING
 from tests.agent.test_closed_node import close, lend
 from tests.support.faultyapi.faults import Answer
@@ -121,5 +124,40 @@ def test_each_status_becomes_its_kind_of_failure(tmp_path: Path) -> None:
             ):
                 scene.api.faults.add(Answer(status, reason))
                 assert (await asyncio.to_thread(call_node, client, ReadNode())).failure is failure
+
+    run(story, tmp_path)
+
+
+@pytest.mark.parametrize(
+    "response",
+    [
+        b"",
+        b"no HTTP\r\n",
+        *(b"HTTP/1.0 200 OK\r\n\r\n" + it for it in (b"<html>", b"{}", b"[]", b'{"metadata": 1}')),
+    ],
+)
+def test_response_that_is_no_node_is_an_outage(tmp_path: Path, response: bytes) -> None:
+    def respond() -> None:
+        with server.accept()[0] as connection:
+            connection.recv(65536)
+            connection.sendall(response)
+
+    with socket.create_server(("127.0.0.1", 0)) as server, ThreadPoolExecutor() as pool:
+        address = f"http://127.0.0.1:{server.getsockname()[1]}"
+        pool.submit(respond)
+        client = NodeClient(
+            "desk-7", functools.partial(find_access, kubeconfig(tmp_path / "config", address))
+        )
+        with pytest.raises(Unavailable, match=address):
+            client.read()
+
+
+def test_dry_run_stores_nothing(tmp_path: Path) -> None:
+    async def story(scene: Scene) -> None:
+        with closing(NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))) as client:
+            # This server refuses each dry run of a patch.
+            with pytest.raises(Unavailable, match="dryRun"):
+                await asyncio.to_thread(client.patch, {"metadata": {"annotations": {"a": "b"}}}, dry_run=True)
+        assert scene.annotations() == {}
 
     run(story, tmp_path)

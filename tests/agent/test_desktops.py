@@ -6,6 +6,9 @@ from contextlib import suppress
 from threading import Thread
 
 import pytest
+from jeepney import DBusAddress, HeaderFields, new_signal
+from jeepney.bus_messages import message_bus
+from jeepney.io.blocking import open_dbus_connection
 
 from fivespot.adapters.node.bus import BusError
 from fivespot.adapters.node.logind import Follower
@@ -18,11 +21,11 @@ from tests.support.logind_replay import Logind
 class Followed:
     """A follower in a thread, which ends with the bus."""
 
-    def __init__(self, logind: Logind) -> None:
+    def __init__(self, logind: Logind, reread: float = 120) -> None:
         self._logind, self._marks = logind, itertools.count()
         self._reasons: queue.SimpleQueue[str] = queue.SimpleQueue()
         self._states: queue.SimpleQueue[str] = queue.SimpleQueue()
-        self._follower = Follower(self._reasons.put, self._states.put)
+        self._follower = Follower(self._reasons.put, self._states.put, reread)
         Thread(target=self._follow, daemon=True).start()
         self.await_list()
 
@@ -33,6 +36,9 @@ class Followed:
     def await_list(self) -> None:
         while self._states.get(timeout=120):
             pass
+
+    def await_outage(self) -> None:
+        assert "logind does not run" in self._states.get(timeout=120)
 
     def sees(self, sign: Sign | None, *reasons: str) -> None:
         """Check the requests since the last call, and then the sign. A remote login ends the requests."""
@@ -104,3 +110,82 @@ def test_lock_that_cannot_be_restored_is_not_away(logind: Logind) -> None:
     followed.sees(Sign.LOCK_UNREPORTED)
     logind.gdm_unlocks("desk")
     followed.sees(Sign.UNLOCKED, UNLOCK)
+
+
+def test_logout_ends_the_sign(logind: Logind) -> None:
+    for name in ("announced", "lingering", "unannounced"):
+        logind.log_in(name)
+    followed = Followed(logind, reread=0.01)
+    followed.sees(Sign.LOCK_UNREPORTED)
+    logind.log_out("announced")
+    logind.sessions["lingering"]["State"] = "closing"
+    del logind.sessions["unannounced"]
+    followed.sees(None)
+
+
+def test_announced_logout_needs_no_read(logind: Logind) -> None:
+    logind.log_in("desk")
+    followed = Followed(logind)
+    logind.log_out("desk")
+    followed.sees(None)
+
+
+def test_desktop_in_use_outlasts_each_read(logind: Logind) -> None:
+    logind.log_in("desk")
+    followed = Followed(logind, reread=0.01)
+    reads = logind.reads
+    wait_until(lambda: logind.reads > reads + 2, seconds=120, what="three reads", every=0.01)
+    assert followed._follower.sign is Sign.LOCK_UNREPORTED
+
+
+def test_outage_of_logind_hides_no_login_and_no_logout(logind: Logind) -> None:
+    logind.log_in("before")
+    followed = Followed(logind)
+    assert followed._follower.sign is Sign.LOCK_UNREPORTED
+    logind.stop()
+    followed.await_outage()
+    logind.log_in("during", State="closing")
+    logind.log_out("before")
+    logind.start()
+    followed.await_list()
+    followed.sees(None, LOGIN)
+
+
+def test_lock_from_before_a_long_outage_is_not_restored(logind: Logind) -> None:
+    logind.log_in("desk", LockedHint=True)
+    followed = Followed(logind)
+    logind.stop()
+    followed.await_outage()
+    followed._follower._lost_at -= 10
+    logind.start()
+    followed.await_list()
+    followed.sees(Sign.LOCK_UNREPORTED)
+    assert not logind.sessions["desk"]["LockedHint"]
+
+
+def test_new_session_with_an_old_name_is_a_login(logind: Logind) -> None:
+    logind.log_in("desk", LockedHint=True)
+    followed = Followed(logind)
+    logind.log_in("desk", TimestampMonotonic=99)
+    followed.sees(Sign.LOCK_UNREPORTED, LOGIN)
+
+
+def test_unlock_counts_only_at_a_desktop(logind: Logind) -> None:
+    logind.log_in("ssh", Type="tty", Remote=True)
+    followed = Followed(logind)
+    logind.gdm_unlocks("ssh")
+    followed.sees(None)
+
+
+def test_signal_of_another_program_is_no_unlock(logind: Logind) -> None:
+    logind.log_in("desk", LockedHint=True)
+    followed = Followed(logind)
+    session = DBusAddress("/org/freedesktop/login1/session/desk", interface="org.freedesktop.login1.Session")
+    with open_dbus_connection(logind.address) as other:
+        for name in other.send_and_get_reply(message_bus.ListNames()).body[0]:
+            if name.startswith(":"):
+                signal = new_signal(session, "Unlock")
+                signal.header.fields[HeaderFields.destination] = name
+                other.send(signal)
+        other.send_and_get_reply(message_bus.ListNames())
+    followed.sees(None)

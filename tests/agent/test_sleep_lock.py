@@ -8,11 +8,14 @@ from pathlib import Path
 import attrs
 import pytest
 
+from fivespot.adapters.node.sleep import lid
+from fivespot.adapters.node.wake_timer import has_timer
 from fivespot.agent.daemon.effects.sleep_lock import LockHolder
 from fivespot.core.agent.actions import ReadPower
 from fivespot.core.agent.events import HostRequested
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.keeping import CANCELLED
+from fivespot.core.agent.owner.power import Lid
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.agent.rules import sleep_lock, wake_timer
 from tests.agent.stepped import HostClocks, SteppedAgent
@@ -205,9 +208,9 @@ def test_timer_follows_the_node(logind: Logind, laptop: Laptop) -> None:
 
 def test_undelivered_keep_and_cancel_change_the_timer(logind: Logind, laptop: Laptop) -> None:
     laptop.at(-3600, WANTED)
-    for until, has_timer in ((NOW + HOUR, False), (CANCELLED, True), (NOW - HOUR / 2, True)):
+    for until, is_set in ((NOW + HOUR, False), (CANCELLED, True), (NOW - HOUR / 2, True)):
         laptop.keep(until)
-        assert bool(logind.timer) is has_timer
+        assert bool(logind.timer) is is_set
 
 
 def test_failed_timer_is_reported_and_tried_again(logind: Logind, laptop: Laptop) -> None:
@@ -216,9 +219,9 @@ def test_failed_timer_is_reported_and_tried_again(logind: Logind, laptop: Laptop
     assert (laptop.loan.alarm, "hardware clock" in laptop.loan.alarm_problem) == (None, True)
     assert wake_timer.heartbeat_part(laptop.state).words == "no-wake-up"
     logind.has_alarm_clock = True
-    for seconds, has_timer in ((-3595, False), (-3580, True)):
+    for seconds, is_set in ((-3595, False), (-3580, True)):
         laptop.at(seconds, WANTED)
-        assert bool(logind.timer) is has_timer
+        assert (bool(logind.timer), has_timer()) == (is_set, is_set)
 
 
 def test_timer_of_an_earlier_agent_is_removed(logind: Logind, laptop: Laptop) -> None:
@@ -236,3 +239,27 @@ def test_new_lock_begins_before_the_old_one_ends(logind: Logind, laptop: Laptop)
     laptop.at(-5, WANTED)
     laptop.at(0)
     assert logind.most_locks == 2
+
+
+def test_old_logind_suspends_without_flags(logind: Logind, laptop: Laptop) -> None:
+    logind.version = 247
+    laptop.at(0)
+    logind.plasma_closes_lid()
+    laptop.at(5)
+    assert logind.suspends == 1
+
+
+@pytest.mark.parametrize(
+    ("session", "state"),
+    [({}, Lid.CLOSED_FOR_DESKTOP), ({"Remote": True}, Lid.OPEN), ({"State": "closing"}, Lid.OPEN)],
+)
+def test_only_a_local_desktop_takes_the_lid(logind: Logind, session: dict, state: Lid) -> None:
+    logind.log_in("desk", Desktop="KDE", **session)
+    logind.manager["LidClosed"] = True
+    logind.other_locks["power manager"] = "handle-lid-switch"
+    assert lid() is state
+
+
+def test_unknown_timer_is_no_timer(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path=/nonexistent")
+    assert not has_timer()

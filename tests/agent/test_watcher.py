@@ -18,7 +18,7 @@ from fivespot.core.agent.events import Unlocked
 from fivespot.core.agent.matching.proc_events import EventsLost
 from fivespot.core.agent.owner.load import BUSY
 from fivespot.core.agent.owner.presence import Sign
-from fivespot.core.agent.owner.sessions import UNLOCK, UNLOCKED
+from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK, UNLOCKED
 from fivespot.core.agent.rules.scans import scan_result
 from fivespot.core.agent.view import status_of
 from fivespot.core.protocol.pods import ClosedPods
@@ -283,7 +283,7 @@ def test_unlocked_desktop_is_heard_beside_pods(tmp_path: Path, logind: Logind, s
             assert reasons(agent) == ([UNLOCKED] if is_heard else [])
 
 
-def test_lost_bus_is_no_absence(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lost_bus_is_no_absence_and_hides_no_login(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     with tempfile.TemporaryDirectory() as folder, replayed_logind(Path(folder)) as logind:
         monkeypatch.setenv("DBUS_SYSTEM_BUS_ADDRESS", logind.address)
         agent = SteppedAgent(tmp_path, listed=ON_UNLOCK)
@@ -291,8 +291,10 @@ def test_lost_bus_is_no_absence(tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
     checks_until(agent, lambda: "logind cannot be reached" in status(agent))
     assert (agent.loan.signs, "logind failed" in agent.telemetry.readiness()[1]) == ({Sign.UNKNOWN}, True)
     with tempfile.TemporaryDirectory() as folder, replayed_logind(Path(folder)) as logind:
+        logind.log_in("new", LockedHint=True)
         monkeypatch.setenv("DBUS_SYSTEM_BUS_ADDRESS", logind.address)
         checks_until(agent, lambda: not agent.loan.signs)
+        assert reasons(agent) == [LOGIN]
         agent.close()
 
 

@@ -15,7 +15,7 @@ import attrs
 
 from fivespot.adapters.node import local_socket
 from fivespot.adapters.node.host import host_identity
-from fivespot.adapters.node.power import SUPPLIES
+from fivespot.adapters.node.power import DEVICES
 from fivespot.adapters.node.service import PROGRAM, UNIT_NAME
 from fivespot.agent.daemon.answers import STATUS
 from fivespot.core import names
@@ -48,7 +48,7 @@ class Desk:
         (self.host.root / "etc/kubeconfig").write_text(self.scene.kubeconfig.read_text())
         (self.host.root / "run/supplies/BAT0").mkdir(parents=True)
         (self.host.root / "run/supplies/BAT0/type").write_text("Battery\n")
-        self.host.run("mount", "--bind", "/run/supplies", SUPPLIES)
+        self.host.run("mount", "--bind", "/run/supplies", f"{DEVICES}/power_supply")
         options = ("--on-unlock", "--kubeconfig=/etc/kubeconfig", "--node-name=desk-7")
         command = (*self.host.beside, agent_file, "install", "--host-root", self.host.root, *options)
         subprocess.run(command, check=True)

@@ -41,6 +41,7 @@ class Logind:
         self.other_locks: dict[str, str] = {}
         """What each other program has locked."""
         self.suspends = 0
+        self.reads = 0
         self.timer = ""
         """The calendar time of systemd's timer; empty without one."""
         self.has_alarm_clock = True
@@ -83,8 +84,7 @@ class Logind:
         self._signal(name, "Unlock")
         self.change("greeter", Active=False)
         self.change(name, Active=True)
-        del self.sessions["greeter"]
-        self._announce("SessionRemoved", "greeter")
+        self.log_out("greeter")
 
     def plasma_closes_lid(self) -> None:
         """Plasma has taken the lid from logind, and asks once."""
@@ -92,11 +92,18 @@ class Logind:
         self.manager["LidClosed"] = True
         self.suspend()
 
-    def restart(self) -> None:
+    def log_out(self, name: str) -> None:
+        del self.sessions[name]
+        self._announce("SessionRemoved", name)
+
+    def stop(self) -> None:
+        """Leave the bus. Until `start`, no signal reaches a follower."""
+        self._in_thread(lambda: self._bus.send_and_get_reply(message_bus.ReleaseName(_NAME)))
+
+    def start(self) -> None:
         """The sessions stay, and are announced again without their locks."""
 
         def reconnect() -> None:
-            self._bus.send_and_get_reply(message_bus.ReleaseName(_NAME))
             self._bus.close()
             for session in self.sessions.values():
                 session["LockedHint"] = False
@@ -105,6 +112,10 @@ class Logind:
         self._in_thread(reconnect)
         for name in self.sessions:
             self._announce("SessionNew", name)
+
+    def restart(self) -> None:
+        self.stop()
+        self.start()
 
     @property
     def modes(self) -> list[str]:
@@ -178,7 +189,7 @@ class Logind:
                 return new_error(call, f"{_SYSTEMD}.UnitExists")
             case "StartTransientUnit", (_, _, properties, _):
                 ((_, at),) = dict(properties)["TimersCalendar"][1]
-                self.timer = at if self.has_alarm_clock else ""
+                self.timer = at if self.has_alarm_clock and dict(properties)["WakeSystem"][1] else ""
             case _:
                 return new_error(call, f"{_SYSTEMD}.NoSuchUnit")
         return new_method_return(call, "o", ("/job",))
@@ -203,6 +214,7 @@ class Logind:
                     ([(what, who, "", "block", 1000, 1) for who, what in self.other_locks.items()],),
                 )
             case "GetAll", _ if session is not None:
+                self.reads += 1
                 reply("a{sv}", (_variants(session),))
             case "Get", (_, name) if name in self.manager:
                 reply("v", (_variants(self.manager)[name],))
@@ -217,6 +229,10 @@ class Logind:
                 self.most_locks = max(self.most_locks, len(self.modes))
                 reply("h", (theirs,))
                 os.close(theirs)
+            case "SuspendWithFlags", _ if self.version < 248:
+                refuse("UnknownMethod")
+            case "Suspend", (False,) if self.suspend(privileged=True):
+                reply()
             case "SuspendWithFlags", (1,) if self.suspend():
                 reply()
             case "Inhibit" | "SetLockedHint" | "SuspendWithFlags", _:

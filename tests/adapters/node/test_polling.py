@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import time
 from pathlib import Path
 
 from fivespot.adapters.node.polling import Polling
@@ -38,3 +39,10 @@ def test_unchanged_processes_are_announced_once(tmp_path: Path) -> None:
     source = Polling(Procfs(str(tmp_path)), 0.001)
     assert {source.wait(60), source.wait(60)} == {1, 2}
     assert source.wait(0.02) is None
+
+
+def test_idle_wait_sleeps_until_its_timeout(tmp_path: Path) -> None:
+    polling = Polling(Procfs(str(tmp_path)), 3600)
+    begun, used = time.monotonic(), time.thread_time()
+    assert polling.wait(0.1) is None
+    assert time.monotonic() - begun >= 0.1 > 2 * (time.thread_time() - used)
