@@ -5,7 +5,7 @@ import functools
 import io
 import socket
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, suppress
+from contextlib import closing, contextmanager, suppress
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -26,6 +26,21 @@ from tests.agent.test_access import kubeconfig
 from tests.agent.test_away import MORNING
 from tests.agent.test_closed_node import close, lend
 from tests.support.faultyapi.faults import Answer
+
+
+@contextmanager
+def answering(folder: Path, response: bytes):
+    """Yield a client whose server sends these bytes once, and the future of the request."""
+
+    def respond() -> bytes:
+        with server.accept()[0] as connection:
+            request = connection.recv(65536)
+            connection.sendall(response)
+        return request
+
+    with socket.create_server(("127.0.0.1", 0)) as server, ThreadPoolExecutor() as pool:
+        config = kubeconfig(folder / "config", f"http://127.0.0.1:{server.getsockname()[1]}")
+        yield NodeClient("desk-7", functools.partial(find_access, config)), pool.submit(respond)
 
 
 def test_only_a_failure_opens_a_new_connection(tmp_path: Path) -> None:
@@ -137,27 +152,15 @@ def test_each_status_becomes_its_kind_of_failure(tmp_path: Path) -> None:
     ],
 )
 def test_response_that_is_no_node_is_an_outage(tmp_path: Path, response: bytes) -> None:
-    def respond() -> None:
-        with server.accept()[0] as connection:
-            connection.recv(65536)
-            connection.sendall(response)
-
-    with socket.create_server(("127.0.0.1", 0)) as server, ThreadPoolExecutor() as pool:
-        address = f"http://127.0.0.1:{server.getsockname()[1]}"
-        pool.submit(respond)
-        client = NodeClient(
-            "desk-7", functools.partial(find_access, kubeconfig(tmp_path / "config", address))
-        )
-        with pytest.raises(Unavailable, match=address):
-            client.read()
+    with (
+        answering(tmp_path, response) as (client, _),
+        pytest.raises(Unavailable, match=r"http://127\.0\.0\.1"),
+    ):
+        client.read()
 
 
-def test_dry_run_stores_nothing(tmp_path: Path) -> None:
-    async def story(scene: Scene) -> None:
-        with closing(NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))) as client:
-            # This server refuses each dry run of a patch.
-            with pytest.raises(Unavailable, match="dryRun"):
-                await asyncio.to_thread(client.patch, {"metadata": {"annotations": {"a": "b"}}}, dry_run=True)
-        assert scene.annotations() == {}
-
-    run(story, tmp_path)
+@pytest.mark.parametrize("dry_run", [False, True])
+def test_only_a_dry_run_says_so(tmp_path: Path, dry_run: bool) -> None:
+    with answering(tmp_path, b"") as (client, request), suppress(Unavailable):
+        client.patch({}, dry_run=dry_run)
+    assert (b"dryRun=All" in request.result()) is dry_run

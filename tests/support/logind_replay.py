@@ -195,50 +195,56 @@ class Logind:
         return new_method_return(call, "o", ("/job",))
 
     def _answer(self, call: Message) -> None:
-        def reply(*values: Any) -> None:
-            self._bus.send(new_method_return(call, *values))
-
-        def refuse(error: str) -> None:
-            self._bus.send(new_error(call, f"{_ERROR}.{error}"))
-
+        if call.header.fields[HeaderFields.member].startswith(("Inhibit", "Suspend")):
+            self._answer_about_sleep(call)
+            return
         session = self.sessions.get(call.header.fields[HeaderFields.path].rpartition("/")[2])
         match call.header.fields[HeaderFields.member], call.body:
             case "ListSessions", _:
                 listed = [
                     (it, self.uid, "owner", "seat0", f"{_TOP}/session/{it}") for it in list(self.sessions)
                 ]
-                reply("a(susso)", (listed,))
+                self._reply(call, "a(susso)", listed)
             case "ListInhibitors", _:
-                reply(
-                    "a(ssssuu)",
-                    ([(what, who, "", "block", 1000, 1) for who, what in self.other_locks.items()],),
-                )
+                locks = [(what, who, "", "block", 1000, 1) for who, what in self.other_locks.items()]
+                self._reply(call, "a(ssssuu)", locks)
             case "GetAll", _ if session is not None:
                 self.reads += 1
-                reply("a{sv}", (_variants(session),))
+                self._reply(call, "a{sv}", _variants(session))
             case "Get", (_, name) if name in self.manager:
-                reply("v", (_variants(self.manager)[name],))
+                self._reply(call, "v", _variants(self.manager)[name])
             case "SetLockedHint", (locked,) if not self.obeys_only_root:
                 session["LockedHint"] = locked
-                reply()
+                self._reply(call)
+            case "SetLockedHint", _:
+                self._refuse(call, "AccessDenied")
+            case _:
+                self._refuse(call, "UnknownObject")
+
+    def _answer_about_sleep(self, call: Message) -> None:
+        match call.header.fields[HeaderFields.member], call.body:
             case "Inhibit", (*_, "block-weak") if self.version < 257:
-                refuse("InvalidArgs")
+                self._refuse(call, "InvalidArgs")
             case "Inhibit", (*_, mode) if not self.refuses_locks:
                 ours, theirs = os.pipe()
                 self._locks[ours] = mode
                 self.most_locks = max(self.most_locks, len(self.modes))
-                reply("h", (theirs,))
+                self._reply(call, "h", theirs)
                 os.close(theirs)
             case "SuspendWithFlags", _ if self.version < 248:
-                refuse("UnknownMethod")
+                self._refuse(call, "UnknownMethod")
             case "Suspend", (False,) if self.suspend(privileged=True):
-                reply()
+                self._reply(call)
             case "SuspendWithFlags", (1,) if self.suspend():
-                reply()
-            case "Inhibit" | "SetLockedHint" | "SuspendWithFlags", _:
-                refuse("AccessDenied")
+                self._reply(call)
             case _:
-                refuse("UnknownObject")
+                self._refuse(call, "AccessDenied")
+
+    def _reply(self, call: Message, signature: str | None = None, *values: Any) -> None:
+        self._bus.send(new_method_return(call, signature, values))
+
+    def _refuse(self, call: Message, error: str) -> None:
+        self._bus.send(new_error(call, f"{_ERROR}.{error}"))
 
 
 @contextmanager
