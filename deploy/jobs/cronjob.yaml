@@ -13,8 +13,6 @@ spec:
         rules:
         - action: Ignore
           onPodConditions: [{type: DisruptionTarget, status: "True"}, {type: TerminatedByKueue, status: "True"}]
-        - action: FailJob
-          onExitCodes: {operator: NotIn, values: [137, 143, 255]}
       template:
         spec:
           restartPolicy: Never

@@ -12,8 +12,6 @@ spec:
     rules:
     - action: Ignore  # a loan that ends, or a host whose owner needs the memory, uses no try
       onPodConditions: [{type: DisruptionTarget, status: "True"}, {type: TerminatedByKueue, status: "True"}]
-    - action: FailJob  # an error of the program fails the Job at once
-      onExitCodes: {operator: NotIn, values: [137, 143, 255]}  # SIGKILL, SIGTERM, a power cut
   template:
     spec:
       restartPolicy: Never
