@@ -67,6 +67,7 @@ KEPT_UNTIL: Final = f"{MACHINE_GROUP}/kept-until"
 HAS_PODS: Final = f"{MACHINE_GROUP}/has-pods"
 AWAKE_UNTIL: Final = f"{MACHINE_GROUP}/awake-until"
 WAKE_AT: Final = f"{MACHINE_GROUP}/wake-at"
+RECHECK_AT: Final = f"{MACHINE_GROUP}/recheck-at"
 
 # Annotations on a schedule that was generated from a calendar
 CALENDAR: Final = f"{MACHINE_GROUP}/calendar"
@@ -123,6 +124,7 @@ EXCLUDE_DISRUPTION: Final = "node.kubernetes.io/exclude-disruption"
 
 FINALIZER: Final = f"{MACHINE_GROUP}/scheduledmachine"
 MEMORY_PRESSURE: Final = "node.kubernetes.io/memory-pressure"
+UNREACHABLE: Final = "node.kubernetes.io/unreachable"
 OUT_OF_SERVICE: Final = "node.kubernetes.io/out-of-service"
 """The taint by which a person declares a host to be off. Kubernetes never removes it."""
 ORPHAN: Final = "orphan"

@@ -66,3 +66,9 @@ def value_of(bus: DBusConnection, owner: DBusAddress, name: str) -> Any:
 def is_error(error: DBusErrorResponse, name: str) -> bool:
     """Whether the last part of the error's name is this one."""
     return str(error.name).endswith(f".{name}")
+
+
+def refusal(service: str, what: str, error: DBusErrorResponse) -> BusError:
+    """Return the error for a call that a service has refused."""
+    is_denied = is_error(error, "AccessDenied") or is_error(error, "InteractiveAuthorizationRequired")
+    return BusError(f"{service} refuses {what}: {error}{'; run the agent as root' if is_denied else ''}")

@@ -1,13 +1,15 @@
-"""Reads which desktop programs run, and GNOME's idle times. It changes no setting."""
+"""Reads which programs of the desktop and the host run, and GNOME's idle times. It changes no setting."""
 
 import os
 import subprocess
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
+from fivespot.adapters.node.originals import kernel_text
 from fivespot.adapters.node.procfs import Procfs
+from fivespot.core.agent.matching.process import is_pod_cgroup
 from fivespot.core.agent.owner.obstacles import GNOME, IdleTimes, idle_times
 
 _CHOOSE_SETTINGS: Final = (
@@ -32,6 +34,16 @@ def desktop_programs(procfs: Procfs, uids: Collection[int]) -> tuple[set[str], d
                 if name == GNOME and owner.st_uid not in gnome:
                     gnome[owner.st_uid] = _times_of(procfs.environment(pid), owner.st_uid, owner.st_gid)
     return names, gnome
+
+
+def host_processes(procfs: Procfs, name: str) -> Iterator[Path]:
+    """Yield the folder of each process outside the pods that has this name; none if /proc cannot be read."""
+    with suppress(OSError):
+        for pid in procfs.pids():
+            folder = Path(procfs.root, str(pid))
+            is_named = kernel_text(folder / "comm").strip() == name
+            if is_named and not is_pod_cgroup(kernel_text(folder / "cgroup").encode()):
+                yield folder
 
 
 def _times_of(environment: bytes | None, uid: int, gid: int) -> IdleTimes | None:

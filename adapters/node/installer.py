@@ -12,17 +12,28 @@ from typing import Final
 
 from fivespot.adapters.node.file_set import FileSet
 from fivespot.adapters.node.files import read_file, remove_file, remove_leftovers, staged_path
-from fivespot.adapters.node.service import CONFIG, FILES, OWNER_FIRST_UNIT, PROGRAM, PROXY, UNIT
+from fivespot.adapters.node.service import (
+    CONFIG,
+    FILES,
+    NETWORK_HOOK,
+    OWNER_FIRST_UNIT,
+    PROGRAM,
+    PROXY,
+    UNIT,
+    has_network_manager,
+)
 from fivespot.adapters.node.state_files import write_state
 from fivespot.adapters.node.systemd import systemctl
 from fivespot.adapters.node.waiting import write_keep
 from fivespot.adapters.node.weights import STATE
 from fivespot.core.agent.config.node_list import COPY_PATH
 from fivespot.core.agent.install import units
+from fivespot.core.agent.install.network_hook import NETWORK_HOOK_SCRIPT
 from fivespot.core.errors import FivespotError
 
 _RUNTIME: Final = Path("/run/5spot")
 _LAST_LIST: Final = Path(COPY_PATH)
+_MODES: Final = {PROXY: 0o600, NETWORK_HOOK: 0o755}
 _NO_PYTHON: Final = 69
 """The exit status of agent/packaging/launcher.sh on a host without a Python that it may use."""
 _TRIAL: Final = 120
@@ -61,7 +72,8 @@ def install(
         KeyboardInterrupt: also for SIGTERM and SIGHUP.
     """
     texts = {UNIT: unit.encode(), OWNER_FIRST_UNIT: units.OWNER_FIRST.encode() if owner_first else None}
-    changes = _changes(program, {**texts, CONFIG: config, PROXY: proxy or None})
+    hook = NETWORK_HOOK_SCRIPT.encode() if has_network_manager() else None
+    changes = _changes(program, {**texts, CONFIG: config, PROXY: proxy or None, NETWORK_HOOK: hook})
     wanted = [path for path, text in texts.items() if text]
     # A running agent reads a new configuration by itself.
     reasons = {OWNER_FIRST_UNIT: {PROGRAM, OWNER_FIRST_UNIT}, UNIT: {PROGRAM, UNIT, PROXY}}
@@ -104,6 +116,7 @@ def uninstall() -> None:
     shutil.rmtree(_RUNTIME, ignore_errors=True)
     remove_file(CONFIG)
     remove_file(PROXY)
+    remove_file(NETWORK_HOOK)
     with contextlib.suppress(OSError):
         # The folder may have other files, which stay.
         CONFIG.parent.rmdir()
@@ -140,7 +153,7 @@ def _changes(program: bytes, texts: Mapping[Path, bytes | None]) -> dict[Path, t
         changes[PROGRAM] = program, 0o755
     for path, text in texts.items():
         if read_file(path) != text:
-            changes[path] = None if text is None else (text, 0o600 if path == PROXY else 0o644)
+            changes[path] = None if text is None else (text, _MODES.get(path, 0o644))
     return changes
 
 

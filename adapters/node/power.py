@@ -1,4 +1,4 @@
-"""Reads the power supplies and the alarm clock of this host."""
+"""Reads the power supplies, the monitors and the alarm clock of this host."""
 
 from collections.abc import Iterator
 from contextlib import suppress
@@ -6,6 +6,8 @@ from pathlib import Path
 from typing import Final
 
 DEVICES: Final = Path("/sys/class")
+_PLUGS: Final = frozenset({"DP", "DVI", "HDMI", "USB", "VGA"})
+"""The kinds of connectors for a monitor, as the kernel names them."""
 
 
 def power_supplies(devices: Path = DEVICES) -> Iterator[dict[str, str]]:
@@ -21,3 +23,15 @@ def power_supplies(devices: Path = DEVICES) -> Iterator[dict[str, str]]:
 def has_alarm_clock(devices: Path = DEVICES) -> bool:
     """Whether the kernel has a clock that can end a suspend."""
     return any(devices.glob("rtc/*/wakealarm"))
+
+
+def has_monitor(devices: Path = DEVICES) -> bool:
+    """Whether a screen other than a laptop's own is connected, also a dark one."""
+    for connector in devices.glob("drm/card*-*"):
+        with suppress(OSError):
+            if (
+                connector.name.split("-")[1] in _PLUGS
+                and (connector / "status").read_bytes() == b"connected\n"
+            ):
+                return True
+    return False

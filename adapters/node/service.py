@@ -18,7 +18,13 @@ UNIT: Final = Path("/etc/systemd/system") / UNIT_NAME
 OWNER_FIRST_UNIT: Final = UNIT.with_name("5spot-owner-first.service")
 CONFIG: Final = Path(DEFAULT_PATH)
 PROXY: Final = Path(units.PROXY_FILE)
-FILES: Final = (PROGRAM, UNIT, OWNER_FIRST_UNIT, CONFIG, PROXY)
+NETWORK_HOOK: Final = Path("/etc/NetworkManager/dispatcher.d/pre-down.d/5spot")
+FILES: Final = (PROGRAM, UNIT, OWNER_FIRST_UNIT, CONFIG, PROXY, NETWORK_HOOK)
+
+
+def has_network_manager() -> bool:
+    """Whether NetworkManager is installed. Its package has the folder for the hook."""
+    return NETWORK_HOOK.parent.is_dir()
 
 
 def require_systemd() -> None:

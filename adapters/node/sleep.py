@@ -1,55 +1,108 @@
-"""Takes logind's sleep lock, reads the lid, and asks for a suspend. Each function may raise BusError.
+"""Takes logind's locks, follows its stops, reads the lid, and suspends. Each function may raise BusError.
 
 Import it only when it is needed: the agent's memory is limited.
 """
 
 import os
 import select
+from collections import deque
+from collections.abc import Iterator
+from contextlib import ExitStack
 from typing import Final
 
 import attrs
-from jeepney import DBusErrorResponse
+from jeepney import DBusErrorResponse, FileDescriptor, HeaderFields, MatchRule, Message
+from jeepney.bus_messages import message_bus
+from jeepney.io.blocking import DBusConnection
 
-from fivespot.adapters.node.bus import BusError, call, connected, is_error, value_of
-from fivespot.adapters.node.logind import manager, sessions
+from fivespot.adapters.node.bus import call, connected, is_error, refusal, value_of
+from fivespot.adapters.node.logind import LOGIND, manager, sessions
+from fivespot.adapters.node.power import has_monitor
 from fivespot.core.agent.owner.power import LID_PROPERTIES, Lid, lid_of
 
+_SLEEP: Final = "PrepareForSleep"
+_SHUTDOWN: Final = "PrepareForShutdown"
+_WHY_DELAY: Final = "Pods have to end, and the next wake has to be set"
 _HEED_OTHER_LOCKS: Final = 1
 """SD_LOGIND_ROOT_CHECK_INHIBITORS of org.freedesktop.login1(5)."""
 
 
+@attrs.frozen(kw_only=True)
+class StopSignal:
+    """A signal of logind: a suspend or a shutdown `begins`, or is over."""
+
+    is_sleep: bool
+    begins: bool
+
+
 @attrs.frozen
 class Inhibitor:
-    """A lock of logind. It lasts while its descriptor is open, so it ends with this process."""
+    """Locks of logind. Each lasts while its descriptor is open, so it ends with this process."""
 
-    descriptor: int
+    descriptors: tuple[int, ...]
 
     def is_held(self) -> bool:
-        """Return whether logind still has the other end of the pipe."""
+        """Return whether logind still has the other end of each pipe."""
         poll = select.poll()
-        poll.register(self.descriptor, select.POLLERR)
+        for descriptor in self.descriptors:
+            poll.register(descriptor, select.POLLERR)
         return not poll.poll(0)
 
     def close(self) -> None:
-        """End the lock."""
-        os.close(self.descriptor)
+        """End the locks."""
+        for descriptor in self.descriptors:
+            os.close(descriptor)
 
 
-def block_sleep(why: str) -> Inhibitor:
+def block_sleep(why: str, *, blocks_idle: bool = False) -> Inhibitor:
     """Return a lock against the idle timer. Root and an administrator's password still suspend the host."""
-    with connected("logind", descriptors=True) as bus:
-        inhibit = (bus, manager(bus), "Inhibit", "ssss", "sleep", "5-Spot", why)
+    with connected("logind", descriptors=True) as bus, ExitStack() as taken:
         try:
             try:
-                (lock,) = call(*inhibit, "block-weak")
+                locks = [taken.enter_context(_inhibit(bus, "sleep", why, "block-weak"))]
             except DBusErrorResponse as error:
                 if not is_error(error, "InvalidArgs"):
                     raise
                 # Before logind 257, this mode was the weak one.
-                (lock,) = call(*inhibit, "block")
+                locks = [taken.enter_context(_inhibit(bus, "sleep", why, "block"))]
+            if blocks_idle:
+                locks.append(_inhibit(bus, "idle", why, "block"))
         except DBusErrorResponse as error:
-            raise BusError(f"logind refuses the sleep lock: {error}; run the agent as root") from error
-        return Inhibitor(lock.to_raw_fd())
+            raise refusal("logind", "the sleep lock", error) from error
+        taken.pop_all()
+        return Inhibitor(tuple(it.to_raw_fd() for it in locks))
+
+
+def delay_stops() -> Inhibitor:
+    """Return a lock for whose end a suspend and a shutdown wait, at most for InhibitDelayMaxSec."""
+    with connected("logind", descriptors=True) as bus:
+        try:
+            return Inhibitor((_inhibit(bus, "sleep:shutdown", _WHY_DELAY, "delay").to_raw_fd(),))
+        except DBusErrorResponse as error:
+            raise refusal("logind", "the delay lock", error) from error
+
+
+def stop_signals() -> Iterator[StopSignal]:
+    """Subscribe to logind's signals about stops. Return them one by one, until the connection fails."""
+    signals = _subscribed_signals()
+    next(signals)
+    return signals
+
+
+def _subscribed_signals() -> Iterator[StopSignal]:
+    """The first value only says that no further signal is missed."""
+    signals: deque[Message] = deque()
+    with connected("logind") as bus, bus.filter(MatchRule(type="signal"), queue=signals):
+        for name in (_SLEEP, _SHUTDOWN):
+            call(bus, message_bus, "AddMatch", "s", f"type=signal,sender={LOGIND},member={name}")
+        yield StopSignal(is_sleep=False, begins=False)
+        while True:
+            signal = bus.recv_until_filtered(signals)
+            fields = signal.header.fields
+            member = fields.get(HeaderFields.member)
+            # Every user can address a signal to this connection.
+            if member in {_SLEEP, _SHUTDOWN} and fields[HeaderFields.sender] == manager(bus).bus_name:
+                yield StopSignal(is_sleep=member == _SLEEP, begins=signal.body[0])
 
 
 def lid() -> Lid:
@@ -60,9 +113,15 @@ def lid() -> Lid:
             return Lid.OPEN
         # Not GetAll: for some properties, logind reads the firmware and the boot partition.
         properties = {name: value_of(bus, logind, name) for name in LID_PROPERTIES}
-        (locks,) = call(bus, logind, "ListInhibitors")
-    takers = [who for what, who, *_ in locks if "handle-lid-switch" in what.split(":")]
-    return lid_of(properties, takers, [it.desktop for it in sessions() if it.is_local and not it.has_ended])
+    desktops = [it.desktop for it in sessions() if it.is_local and not it.has_ended]
+    return lid_of(properties, lid_takers(), desktops, has_monitor=has_monitor())
+
+
+def lid_takers() -> tuple[str, ...]:
+    """Return the programs that have taken the lid from logind. They do so on a host without a lid, too."""
+    with connected("logind") as bus:
+        (locks,) = call(bus, manager(bus), "ListInhibitors")
+    return tuple(who for what, who, *_ in locks if "handle-lid-switch" in what.split(":"))
 
 
 def suspend() -> None:
@@ -78,4 +137,8 @@ def suspend() -> None:
                 # Before logind 248, root cannot ask it to heed the locks.
                 call(bus, logind, "Suspend", "b", False)  # noqa: FBT003
         except DBusErrorResponse as error:
-            raise BusError(f"logind refuses the suspend: {error}") from error
+            raise refusal("logind", "the suspend", error) from error
+
+
+def _inhibit(bus: DBusConnection, what: str, why: str, mode: str) -> FileDescriptor:
+    return call(bus, manager(bus), "Inhibit", "ssss", what, "5-Spot", why, mode)[0]

@@ -11,7 +11,7 @@ from typing import Final
 from jeepney import DBusAddress, DBusErrorResponse
 from jeepney.io.blocking import DBusConnection
 
-from fivespot.adapters.node.bus import PATIENCE, BusError, call, connected, is_error, value_of
+from fivespot.adapters.node.bus import PATIENCE, BusError, call, connected, is_error, refusal, value_of
 from fivespot.adapters.node.service import UNIT_NAME
 
 TIMER: Final = "5spot-wake.timer"
@@ -38,7 +38,7 @@ def set_timer(at: datetime | None) -> None:
             if at is not None:
                 _start(bus, at)
         except DBusErrorResponse as error:
-            raise BusError(f"systemd refuses {TIMER}: {error}; run the agent as root") from error
+            raise refusal("systemd", TIMER, error) from error
 
 
 def has_timer() -> bool:
@@ -59,7 +59,8 @@ def _start(bus: DBusConnection, at: datetime) -> None:
         ("PartOf", ("as", [UNIT_NAME])),
     ]
     # A timer needs a service. The agent notices the waking by the clock.
-    service = [*_COMMON, ("ExecStart", ("a(sasb)", [("true", ["true"], False)]))]
+    # Before version 247, systemd takes only an absolute path.
+    service = [*_COMMON, ("ExecStart", ("a(sasb)", [("/bin/sh", ["/bin/sh", "-c", ":"], False)]))]
     call(
         bus,
         _MANAGER,

@@ -32,7 +32,7 @@ from fivespot.core.agent.config.errors import UnusableConfig
 from fivespot.core.agent.config.node_list import COPY_PATH, FLAG
 from fivespot.core.agent.install.units import REMOVED, is_old_by_hand
 from fivespot.core.agent.resources.own_pods import OWN_PODS_NAME
-from fivespot.core.agent.state import Settings
+from fivespot.core.agent.state import STOP_DELAY, Settings
 from fivespot.core.agent.view import was_requested
 
 
@@ -95,6 +95,15 @@ from fivespot.core.agent.view import was_requested
     help=f"Exit with status {REMOVED} when FILE has been missing for 10 seconds, and no kubelet or pod "
     "runs. For example, name the kubelet's kubeconfig: it is deleted when the host leaves its cluster.",
 )
+@setting(
+    "--stop-delay",
+    type=click.FloatRange(1, 600),
+    default=STOP_DELAY,
+    envvar="FIVESPOT_STOP_DELAY",
+    metavar="SECONDS",
+    help="Longest time for which a suspend or a shutdown waits for the end of the pods. "
+    "For more than 5, also raise logind's InhibitDelayMaxSec.",
+)
 @while_labelled
 @socket_option
 def command(
@@ -109,6 +118,7 @@ def command(
     list_copy: Path,
     owner_first_dir: Path,
     while_exists: str | None,
+    stop_delay: float,
     while_labelled: bool,
     socket: Path,
 ) -> None:
@@ -139,6 +149,7 @@ def command(
         once=once,
         while_exists="" if once else _file_to_watch(while_exists, telemetry),
         while_labelled=while_labelled and is_service,
+        stop_delay=stop_delay,
     )
     server = open_socket(socket, telemetry) if is_service else None
     waiting = WaitingFile(

@@ -11,6 +11,8 @@ when it sends an event. Reads of /proc, D-Bus and the network can hang, so each 
 | memory        | `monitors/memory.py`    | the file of the Node's own pods    | with `ownerFirst`          |
 | node          | `effects/node.py`       | the connection to the API server   | with a cluster             |
 | sleep lock    | `effects/sleep_lock.py` | the descriptor of the lock         | with `keepAwake`           |
+| delay lock    | `effects/delay_lock.py` | the descriptor of that lock        | with a loan, or `wakeUp`   |
+| stops         | `effects/delay_lock.py` | logind's signals about a stop      | with the delay lock        |
 | wake-up timer | `effects/wake_timer.py` | the timer of systemd               | with `wakeUp`              |
 | files         | `effects/files.py`      | the files for the next agent       | at the first write         |
 | log           | `effects/process.py`    | log lines, and the exit after them | always                     |

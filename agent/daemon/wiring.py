@@ -1,7 +1,7 @@
 """Connects the decision to the threads that notice and perform."""
 
 import functools
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 from queue import SimpleQueue
 from threading import Thread
@@ -10,10 +10,12 @@ from typing import Any, Final, NoReturn
 import attrs
 
 from fivespot.adapters.node.detector import Choice
+from fivespot.adapters.node.power import power_supplies
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.agent.config.file import ListFile
 from fivespot.agent.config.node_list import read_copy
 from fivespot.agent.daemon.effects.action_queue import ActionQueue
+from fivespot.agent.daemon.effects.delay_lock import DelayLock
 from fivespot.agent.daemon.effects.files import StateFiles
 from fivespot.agent.daemon.effects.node import call_node
 from fivespot.agent.daemon.effects.process import KubernetesSearch, log_or_exit
@@ -48,6 +50,7 @@ class Surroundings:
         processor_times: reads the owner's control groups.
         owner_first_dir: the folder of `owner-first`.
         own_pods: the file that tells `owner-first` the Node's own pods.
+        supplies: reads the power supplies.
     """
 
     new_client: Callable[[], NodeClient]
@@ -58,7 +61,7 @@ class Surroundings:
     owner_first_dir: Path
     own_pods: Path
     telemetry: Telemetry
-    lock_holder: LockHolder = attrs.Factory(LockHolder)
+    supplies: Callable[[], Iterable[Mapping[str, str]]] = power_supplies
     clocks: Callable[[], Clocks] = host_clocks
 
 
@@ -89,7 +92,8 @@ class Daemon:
         self.store = Store(first.state, self._enqueue, around.clocks)
         send = self.store.send
         self._node = new_queue("node", functools.partial(call_node, client), send)
-        self._sleep_lock = new_queue("sleep lock", around.lock_holder.perform, send)
+        self._sleep_lock = new_queue("sleep lock", LockHolder(around.supplies).perform, send)
+        self._delay_lock = new_queue("delay lock", DelayLock(send, around.supplies).perform, send)
         self._timer = new_queue("wake-up timer", call_systemd, send)
         self._files = new_queue("files", around.files.perform, send)
         self._log = new_queue("log", functools.partial(log_or_exit, telemetry), send)
@@ -137,6 +141,8 @@ class Daemon:
             self._node.put(action)
         elif isinstance(action, actions.SleepCall):
             self._sleep_lock.put(action)
+        elif isinstance(action, actions.SetDelayLock):
+            self._delay_lock.put(action)
         elif isinstance(action, actions.SetTimer):
             self._timer.put(action)
         elif isinstance(action, actions.FileWrite):

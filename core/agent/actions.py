@@ -63,6 +63,7 @@ class TakeLock:
     """Take a sleep lock, and then end the previous one, also after a failure: `LockAnswered`."""
 
     reason: str
+    blocks_idle: bool = False
 
 
 @attrs.frozen
@@ -85,6 +86,16 @@ class SetTimer:
     """Replace the timer that wakes the host; None only removes it: `TimerAnswered`."""
 
     at: datetime | None
+
+
+@attrs.frozen
+class SetDelayLock:
+    """Take or end the lock that delays a suspend and a shutdown: `DelayLockAnswered`.
+
+    From the first lock on, `StopAnnounced` and `StopEnded` are sent.
+    """
+
+    held: bool
 
 
 # Files, log and metrics
@@ -174,6 +185,7 @@ Action = (
     NodeCall
     | SleepCall
     | SetTimer
+    | SetDelayLock
     | FileWrite
     | Log
     | SetProblem

@@ -14,6 +14,7 @@ from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.keeping import Keep
 from fivespot.core.agent.rules import (
     heartbeats,
+    host_stop,
     keeps,
     lifetime,
     node_sync,
@@ -50,6 +51,9 @@ _HANDLERS: Final[Mapping[type, tuple[Callable[[AgentState, Any, Clocks], Step], 
     events.ConfigRead: (scans.on_config_read,),
     events.ShortageRead: (heartbeats.on_shortage_read,),
     events.KubernetesSearched: (lifetime.on_kubernetes_searched,),
+    events.StopAnnounced: (host_stop.on_stop_announced,),
+    events.StopEnded: (host_stop.on_stop_ended,),
+    events.StopSignalsLost: (host_stop.on_signals_lost,),
     events.StatusAsked: (node_sync.on_status_asked,),
     events.HostRequested: (requests.on_host_requested,),
     events.KeepRequested: (keeps.on_keep_requested, requests.on_keep_requested),
@@ -66,9 +70,10 @@ _HANDLERS: Final[Mapping[type, tuple[Callable[[AgentState, Any, Clocks], Step], 
     events.LockAnswered: (sleep_lock.on_lock_answered,),
     events.SuspendAnswered: (sleep_lock.on_suspend_answered,),
     events.TimerAnswered: (wake_timer.on_timer_answered,),
+    events.DelayLockAnswered: (host_stop.on_lock_answered,),
 }
 """The handlers of each event, in their order."""
-_PLANS: Final = (node_sync.plan, sleep_lock.plan, wake_timer.plan, lifetime.plan)
+_PLANS: Final = (node_sync.plan, sleep_lock.plan, wake_timer.plan, host_stop.plan, lifetime.plan)
 
 
 def start(

@@ -114,6 +114,24 @@ class KubernetesSearched:
     comm: str = ""
 
 
+@attrs.frozen(kw_only=True)
+class StopAnnounced:
+    """logind is about to suspend the host, or to shut it down."""
+
+    is_sleep: bool
+    on_battery: bool = False
+
+
+@attrs.frozen
+class StopEnded:
+    """The host has woken, or logind has given up the stop."""
+
+
+@attrs.frozen
+class StopSignalsLost:
+    """The connection for these two signals has ended."""
+
+
 # The owner's commands
 
 
@@ -176,17 +194,23 @@ class CallFailed:
     message: str
 
 
-# The results of `SleepCall` and `SetTimer`. An empty `problem` means success.
+# The results of `SleepCall`, `SetTimer` and `SetDelayLock`. An empty `problem` means success.
 
 
 @attrs.frozen(kw_only=True)
 class PowerRead:
-    """What limits a sleep lock, and whether logind has ours. `problem` says why `sessions` is unknown."""
+    """What limits a sleep lock, and whether logind has ours.
+
+    Attributes:
+        lid_takers: the programs that have taken the lid from logind. They are read with the sessions.
+        problem: why the sessions are unknown.
+    """
 
     lid: Lid = Lid.OPEN
     on_battery: bool = False
     lock_is_held: bool = False
     sessions: tuple[Session, ...] = ()
+    lid_takers: tuple[str, ...] = ()
     problem: str = ""
 
 
@@ -211,6 +235,13 @@ class TimerAnswered:
     problem: str = ""
 
 
+@attrs.frozen
+class DelayLockAnswered:
+    """The result of `SetDelayLock`."""
+
+    problem: str = ""
+
+
 Event = (
     Tick
     | HostChecked
@@ -221,6 +252,9 @@ Event = (
     | ConfigRead
     | ShortageRead
     | KubernetesSearched
+    | StopAnnounced
+    | StopEnded
+    | StopSignalsLost
     | StatusAsked
     | HostRequested
     | KeepRequested
@@ -231,4 +265,5 @@ Event = (
     | LockAnswered
     | SuspendAnswered
     | TimerAnswered
+    | DelayLockAnswered
 )

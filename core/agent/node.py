@@ -62,7 +62,8 @@ class NodeState:
         away_for: `spec.reclaim.awayFor` of its machine.
         load_limit: `spec.reclaim.onLoad`, in cores.
         skew: how far the API server's clock is ahead of the host's.
-        wanted_until, kept_until, awake_until, wake_at: the instants in these marks, by the host's clock.
+        wanted_until, kept_until, awake_until, wake_at, recheck_at: the instants in these marks, by the
+            host's clock.
     """
 
     uid: str
@@ -90,6 +91,7 @@ class NodeState:
     kept_until: datetime | None = None
     awake_until: datetime | None = None
     wake_at: datetime | None = None
+    recheck_at: datetime | None = None
 
     @property
     def is_plain(self) -> bool:
@@ -100,6 +102,11 @@ class NodeState:
     def is_idle(self) -> bool:
         """Whether it is closed, and has no pod that a request would end."""
         return self.closed and self.pods is not ClosedPods.STOPPABLE
+
+    @property
+    def wants_timer(self) -> bool:
+        """Whether it names a time for the timer of `wakeUp`."""
+        return self.wake_at is not None or self.recheck_at is not None
 
     def is_asked(self, now: datetime) -> bool:
         """Whether the controller wants to know if the owner is away."""
@@ -161,6 +168,7 @@ def node_state(
         kept_until=on_host(keys.KEPT_UNTIL.on(marks)),
         awake_until=on_host(keys.AWAKE_UNTIL.on(marks)),
         wake_at=on_host(keys.WAKE_AT.on(marks)),
+        recheck_at=on_host(keys.RECHECK_AT.on(marks)),
         identity=HostIdentity(
             machine_id=info.get("machineID", ""),
             system_uuid=info.get("systemUUID", ""),

@@ -16,10 +16,14 @@ from fivespot.core.agent.node import HostIdentity, NodeState
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.keeping import Keep
 from fivespot.core.agent.owner.load import Usage
+from fivespot.core.agent.owner.power import Lid
 from fivespot.core.agent.owner.presence import Presence
 from fivespot.core.agent.owner.sleep import Sleep
+from fivespot.core.agent.owner.waking import SuspendAlarm
 from fivespot.core.protocol.heartbeat import Heartbeat
 
+STOP_DELAY: Final = 4.5
+"""Seconds. logind allows five by default, and NetworkManager needs the rest."""
 _SHORTEST_SLEEP: Final = 1.0
 """Seconds. The clocks are not read at the same instant."""
 
@@ -53,6 +57,7 @@ class Settings:
         once: whether it ends after one scan. Then it writes no heartbeat, and sets no lock or timer.
         while_exists: the file without which the agent removes itself; empty for none.
         while_labelled: whether it removes itself without the label on its Node.
+        stop_delay: the most seconds for which it delays a suspend or a shutdown.
     """
 
     host: HostIdentity | None = None
@@ -61,6 +66,7 @@ class Settings:
     once: bool = False
     while_exists: str = ""
     while_labelled: bool = False
+    stop_delay: float = STOP_DELAY
 
 
 @attrs.frozen(kw_only=True)
@@ -234,6 +240,9 @@ class SleepLock:
         owed_since: since when the agent owes the host a sleep.
         lease: the Node's `awake-until`, by the cluster's clock.
         lease_seen_at: when the agent has first seen that value.
+        lid: at the last check; None if it may have been closed unnoticed.
+        blocks_idle: whether the last lock was to stop Plasma's idle timer, too.
+        sessions_due_at: when a check reads the sessions again.
     """
 
     state: Sleep = Sleep.ALLOWED
@@ -245,6 +254,9 @@ class SleepLock:
     owed_since: datetime | None = None
     lease: datetime | None = None
     lease_seen_at: float = 0.0
+    lid: Lid | None = None
+    blocks_idle: bool = False
+    sessions_due_at: float = 0.0
 
 
 @attrs.frozen(kw_only=True)
@@ -264,6 +276,27 @@ class WakeTimer:
     problem: str = ""
     failures: int = 0
     retry_at: float = math.inf
+
+
+@attrs.frozen(kw_only=True)
+class HostStop:
+    """An orderly suspend or shutdown (`rules/host_stop.py`).
+
+    Attributes:
+        announced_at: the time of logind's signal; None while the host is not about to stop.
+        alarm: what the last suspend has added to the timer.
+        has_lock: whether the agent holds the delay lock, or has just asked for it.
+        in_flight: whether the last `SetDelayLock` has had no answer yet.
+        problem: why the last lock was refused; empty if it was not.
+        retry_at: until when the agent holds no lock, after a refusal or a lost connection.
+    """
+
+    announced_at: Clocks | None = None
+    alarm: SuspendAlarm = SuspendAlarm()
+    has_lock: bool = False
+    in_flight: bool = False
+    problem: str = ""
+    retry_at: float = 0.0
 
 
 @attrs.frozen(kw_only=True)
@@ -301,6 +334,7 @@ class AgentState:
     heartbeats: Heartbeats = Heartbeats()
     lock: SleepLock = SleepLock()
     timer: WakeTimer | None = None
+    stop: HostStop = HostStop()
     lifetime: Lifetime = Lifetime()
 
     @property

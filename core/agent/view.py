@@ -8,6 +8,7 @@ import attrs
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.status import Loan, status_lines
+from fivespot.core.agent.owner.waking import loan_alarms
 from fivespot.core.agent.rules import keeps, wake_timer, watch
 from fivespot.core.agent.rules.scans import list_source
 from fivespot.core.agent.rules.triggers import trigger_states
@@ -57,6 +58,7 @@ def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernet
         away=presence.absence(clocks.uptime),
         sleep=state.lock.state,
         alarm=wake_timer.confirmed_alarm(state),
+        expects_loan=_expects_loan(state, clocks),
         alarm_problem=wake_timer.timer_problem(state),
     )
 
@@ -95,3 +97,8 @@ def _waiting_until(state: AgentState, clocks: Clocks) -> datetime | None:
     if state.known.absence or is_unclaimed:
         return keeps.own_end(state, clocks)
     return keeps.undelivered_end(state, clocks)
+
+
+def _expects_loan(state: AgentState, clocks: Clocks) -> bool:
+    node = keeps.node_with_keep(state, clocks)
+    return node is not None and any(clocks.now < it and not node.is_kept(it) for it in loan_alarms(node))

@@ -247,7 +247,8 @@ class ScheduledMachineStatus:
     )
     next_transition: datetime | None = prop(
         "When the machine will next be created or removed: at the end of an override, "
-        "or when the schedule changes its answer. It is not created before `keptUntil`.",
+        "or when the schedule changes its answer. With `keptUntil`, "
+        "it is empty unless the schedule is known to be active after that.",
         default=None,
     )
     kept_until: datetime | None = prop(

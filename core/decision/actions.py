@@ -235,6 +235,8 @@ class Cause(TextEnum):
     RECLAIM = "reclaim"
     KILL_SWITCH = "kill_switch"
     MEMORY = "memory"
+    HOST_STOPS = "host_stops"
+    HOST_SILENT = "host_silent"
 
 
 @attrs.frozen(kw_only=True)

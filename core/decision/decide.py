@@ -19,6 +19,7 @@ from fivespot.core.arguments import require
 from fivespot.core.decision.actions import UPKEEP, AddFinalizer, Decision, Event, EventType, Group
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.lending import is_let_go
+from fivespot.core.decision.node.absent_host import with_pods_ended
 from fivespot.core.decision.node.memory import memory_deletions
 from fivespot.core.decision.node.upkeep import with_upkeep
 from fivespot.core.decision.observation import NodeView, Observation
@@ -75,7 +76,8 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
         return Decision(status=context.status, confirm=plan.confirm)
     plan = _with_named_pods_ended(context, plan)
     if not plan.clear and way.tends_node(context):
-        plan = with_upkeep(context, plan)
+        # The taint of a host that stops goes first, or the next pods would come back to it.
+        plan = with_pods_ended(context, with_upkeep(context, plan))
     return _with_hold_copied(context, _to_decision(way, context, plan))
 
 

@@ -25,6 +25,9 @@ from fivespot.core.deprecated.fields import DeprecatedObservationFields, kind_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.values import TextEnum, short_repr
 
+CUT_GRACE: Final = 2
+"""Seconds to which a long grace period is cut. It differs from that of a first deletion, so that the pod
+shows which of the two it has had."""
 _FIVE_MINUTES = Duration.parse("5m")
 _NO_AGES: Final[Mapping[str, timedelta]] = {}
 
@@ -244,12 +247,15 @@ class PodView:
         daemon: whether it names a DaemonSet as its controller, and that is not known to be false.
         skips_drain: whether a label of Cluster API exempts it from graceful drains.
         may_complete: whether that label asks a drain to wait for its end, instead of evicting it.
-        forced: whether it is being deleted with a grace period of at most a second.
+        forced: whether its first deletion had a grace period of at most a second.
         mirror: whether it is the mirror pod of a static pod.
         placed: whether its creator has chosen the Node. Only the scheduler heeds a taint.
         claims: its PersistentVolumeClaims.
         arrived_at: when it was created or bound to the Node, by the API server's clock; None if unknown.
         kept_by_finalizer: whether its deletion waits only for a finalizer, and no longer for its kubelet.
+        shortened: whether its grace period is now so short that it needs no cut. A kubelet that has seen a
+            longer one keeps that.
+        unreachable_seconds: for how long Kubernetes leaves it on a Node that is unreachable; None for ever.
     """
 
     namespace: str
@@ -270,11 +276,18 @@ class PodView:
     succeeded: bool = False
     arrived_at: datetime | None = None
     kept_by_finalizer: bool = False
+    shortened: bool = False
+    unreachable_seconds: int | None = None
 
     @property
     def key(self) -> str:
         """`namespace/name`."""
         return f"{self.namespace}/{self.name}"
+
+    @property
+    def has_long_grace(self) -> bool:
+        """Whether it is being deleted, and another deletion could shorten its grace period."""
+        return self.deleting and not (self.forced or self.shortened)
 
 
 @attrs.frozen(kw_only=True)

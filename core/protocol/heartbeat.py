@@ -21,6 +21,7 @@ _DUTIES: Final = (*TRIGGERS, AWAY_FOR, KEEP_AWAKE, WAKE_UP)
 _OWNER_FIRST: Final = "owner-first"
 _MEMORY_SHORT: Final = "memory-short"
 _END: Final = "end="
+_HOST_STOPS: Final = "host-stops"
 
 
 class Answer(Enum):
@@ -40,6 +41,7 @@ class Heartbeat:
         owner_first: whether the owner has precedence over the pods.
         memory_short: whether the owner leaves too little memory for new pods.
         pods_to_end: the uids of the pods whose memory the owner needs.
+        host_stops: whether the host is about to sleep or shut down. Only a later heartbeat takes that back.
     """
 
     digest: str = ""
@@ -49,6 +51,7 @@ class Heartbeat:
     answer: Answer | None = None
     memory_short: bool = False
     pods_to_end: frozenset[str] = frozenset()
+    host_stops: bool = False
 
     def __or__(self, other: "Heartbeat") -> "Heartbeat":
         return Heartbeat(
@@ -59,6 +62,7 @@ class Heartbeat:
             answer=self.answer or other.answer,
             memory_short=self.memory_short or other.memory_short,
             pods_to_end=self.pods_to_end | other.pods_to_end,
+            host_stops=self.host_stops or other.host_stops,
         )
 
     @property
@@ -81,6 +85,7 @@ class Heartbeat:
             self.answer.value if self.answer else "",
             self._word_for(KEEP_AWAKE),
             self._word_for(WAKE_UP),
+            _HOST_STOPS if self.host_stops else "",
             _MEMORY_SHORT * self.memory_short,
             *(f"{_END}{uid}" for uid in sorted(self.pods_to_end)),
         )
@@ -110,6 +115,7 @@ def of_words(words: Collection[str], digest: str = "") -> Heartbeat:
         owner_first=_OWNER_FIRST in words,
         answer=next((it for it in Answer if it.value in words), None),
         memory_short=_MEMORY_SHORT in words,
+        host_stops=_HOST_STOPS in words,
         pods_to_end=frozenset([word.removeprefix(_END) for word in words if word.startswith(_END)]),
     )
 

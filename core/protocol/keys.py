@@ -119,8 +119,11 @@ HAS_PODS: Final = Key(names.HAS_PODS, _ANNOTATION, _CONTROLLER, read_closed_pods
 AWAKE_UNTIL: Final = Key(names.AWAKE_UNTIL, _LABEL, _CONTROLLER, _unix_time, _RETURN | _LEAVE,
     "the agent of a lent Node holds the sleep lock until then, in Unix seconds")
 WAKE_AT: Final = Key(names.WAKE_AT, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
-    "with `spec.reclaim.wakeUp`, the plain Node is wanted from then on, so its agent sets a timer; "
+    "with `spec.reclaim.wakeUp`, no loan of the plain Node begins before then, so its agent sets a timer; "
     "renewed each hour while the Node waits for its owner to leave")
+RECHECK_AT: Final = Key(names.RECHECK_AT, _ANNOTATION, _CONTROLLER, instant_or_none, _LEAVE,
+    "with `spec.reclaim.wakeUp`, the schedule is known only until then, so the host wakes to read its Node "
+    "again; a `wake-at` of the same time announces no loan")
 REQUEST: Final = (
     Key(names.RECLAIM_REQUESTED, _ANNOTATION, _REQUESTER, str, _LEND | _RETURN | _LEAVE,
         '`"true"` requests a reclaim: the machine leaves the cluster at once'),
@@ -131,7 +134,7 @@ REQUEST: Final = (
 )
 TABLE: Final[tuple[Key[Any], ...]] = (
     HEARTBEAT, *REQUEST, KEPT_UNTIL, LENT_SINCE, AWAY_FOR, ON_LOAD, WANTED_UNTIL, HAS_PODS, AWAKE_UNTIL,
-    WAKE_AT,
+    WAKE_AT, RECHECK_AT,
     Key(names.AGENT_LABEL, _LABEL, _CONTROLLER, str, _LEAVE,
         f"with the value `{names.AGENT_LABEL_VALUE}`, the node agent runs here"),
     Key(names.AGENT_CONFIG, _ANNOTATION, _CONTROLLER, str, _LEAVE,

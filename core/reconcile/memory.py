@@ -2,14 +2,14 @@
 
 from collections.abc import Mapping
 from datetime import datetime, timedelta
-from typing import Final
+from typing import Final, TypeGuard
 
 import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import ScheduledMachineStatus, SpecCheck
-from fivespot.core.decision.actions import Decision, DeletePod
+from fivespot.core.decision.actions import Action, Decision, DeletePod, EvictPod
 from fivespot.core.decision.cluster_api.ownership import is_ours
 from fivespot.core.decision.cluster_api.spec_check import is_news
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
@@ -119,7 +119,7 @@ class Memory:
     def decided(self, decision: Decision) -> None:
         """Keep when the host is due back, because the write of the status may fail."""
         self.return_deadline, self.late_at = decision.status.return_deadline, decision.late_at
-        deleted = [it.uid for group in decision.groups for it in group.actions if isinstance(it, DeletePod)]
+        deleted = [it.uid for group in decision.groups for it in group.actions if _is_short_deletion(it)]
         self.forcing = frozenset(deleted) if deleted else _NO_PODS
 
     def remember(self, outcome: Outcome, now: datetime) -> bool:
@@ -203,7 +203,10 @@ class Memory:
         return Present(tuple([self._as_ended(pod) if pod.uid in self.evicted else pod for pod in pods.value]))
 
     def _as_ended(self, pod: PodView) -> PodView:
-        return attrs.evolve(pod, deleting=True, forced=pod.forced or pod.uid in self.forced)
+        if pod.uid not in self.forced:
+            return attrs.evolve(pod, deleting=True)
+        # Only a first deletion forces a pod.
+        return attrs.evolve(pod, deleting=True, forced=pod.forced or not pod.deleting, shortened=True)
 
     def _ages(self, obs: Observation, now: datetime, monotonic: float) -> Mapping[str, timedelta]:
         """Return `Observation.pod_ages`. The time of a pod begins again if its label stops to spare it."""
@@ -217,6 +220,10 @@ class Memory:
         }
         self.pods_since = since or None
         return {uid: timedelta(seconds=monotonic - at) for (uid, _), at in since.items()}
+
+
+def _is_short_deletion(action: Action) -> TypeGuard[DeletePod | EvictPod]:
+    return isinstance(action, DeletePod) or (isinstance(action, EvictPod) and action.grace_seconds == 1)
 
 
 def _reported_for(obs: Observation, pod: PodView, now: datetime) -> float:

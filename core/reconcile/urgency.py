@@ -6,6 +6,7 @@ from typing import Final
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.actions import Decision, EventType
 from fivespot.core.decision.lending import is_lent, must_leave_now
+from fivespot.core.decision.node.agent_duties import announces_stop
 from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView, ProviderView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reclaim import request as reclaims
@@ -56,6 +57,7 @@ def urgency_of(
         status.shutdown is not None
         or machine.metadata.deleting
         or (exists and _may_have_to_leave(machine, provider))
+        or (exists and node is not None and node.ready and announces_stop(node))
     ):
         return Urgency.REMOVAL
     unreported = created and not is_lent(status)

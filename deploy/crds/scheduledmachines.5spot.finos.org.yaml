@@ -756,7 +756,7 @@ spec:
                 format: date-time
                 maxLength: 35
               nextTransition:
-                description: 'When the machine will next be created or removed: at the end of an override, or when the schedule changes its answer. It is not created before `keptUntil`.'
+                description: 'When the machine will next be created or removed: at the end of an override, or when the schedule changes its answer. With `keptUntil`, it is empty unless the schedule is known to be active after that.'
                 type: string
                 pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                 format: date-time

@@ -17,12 +17,11 @@ from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.node.waiting import WaitingFile
 from fivespot.agent.daemon.answers import Answers
 from fivespot.agent.daemon.effects.files import StateFiles
-from fivespot.agent.daemon.effects.sleep_lock import LockHolder
 from fivespot.agent.daemon.wiring import Daemon, Surroundings
 from fivespot.agent.kube.access import find_access
 from fivespot.agent.kube.client import NodeClient
 from fivespot.agent.telemetry import Telemetry
-from fivespot.core.agent.actions import Exit, ReleaseLock
+from fivespot.core.agent.actions import Exit, ReleaseLock, SetDelayLock
 from fivespot.core.agent.events import Event, KeepRequested, Matched, NodeMissing, NodeRead, StatusAsked, Tick
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.authors import Asker
@@ -80,7 +79,7 @@ class SteppedAgent:
         self._calls: deque = deque()
         self._local: deque = deque()
         self._clients: list[NodeClient] = []
-        self._lock_holder = LockHolder(lambda: self.supplies)
+        self._performers = {}
         if not (folder / "processes").exists():
             self.start_program(1, b"init")
         if listed is not None:
@@ -97,7 +96,7 @@ class SteppedAgent:
             owner_first_dir=folder / "owner-first",
             own_pods=folder / "own-pods.json",
             telemetry=self.telemetry,
-            lock_holder=self._lock_holder,
+            supplies=lambda: self.supplies,
             clocks=self.clock,
         )
         self.daemon = Daemon(Settings(**settings), around, self._new_queue)
@@ -105,7 +104,8 @@ class SteppedAgent:
 
     def close(self) -> None:
         self.daemon.watcher.close()
-        self._lock_holder.perform(ReleaseLock())
+        self._performers["sleep lock"](ReleaseLock())
+        self._performers["delay lock"](SetDelayLock(held=False))
         for client in self._clients:
             client.close()
 
@@ -209,6 +209,7 @@ class SteppedAgent:
                 self.daemon.store.send(result)
 
     def _new_queue(self, name, perform, _send) -> SimpleNamespace:
+        self._performers[name] = perform
         queue = self._calls if name == "node" else self._local
         return SimpleNamespace(
             put=lambda action: queue.append((action, perform)),

@@ -7,7 +7,9 @@ from pathlib import Path
 
 import attrs
 import pytest
+from jeepney import DBusAddress, DBusErrorResponse, new_error, new_method_call
 
+from fivespot.adapters.node.bus import refusal
 from fivespot.adapters.node.sleep import lid
 from fivespot.adapters.node.wake_timer import has_timer
 from fivespot.agent.daemon.effects.sleep_lock import LockHolder
@@ -208,9 +210,9 @@ def test_timer_follows_the_node(logind: Logind, laptop: Laptop) -> None:
 
 def test_undelivered_keep_and_cancel_change_the_timer(logind: Logind, laptop: Laptop) -> None:
     laptop.at(-3600, WANTED)
-    for until, is_set in ((NOW + HOUR, False), (CANCELLED, True), (NOW - HOUR / 2, True)):
+    for until, timer in ((NOW + HOUR, "20:00"), (CANCELLED, "18:58"), (NOW - HOUR / 2, "18:58")):
         laptop.keep(until)
-        assert bool(logind.timer) is is_set
+        assert logind.timer[11:16] == timer
 
 
 def test_failed_timer_is_reported_and_tried_again(logind: Logind, laptop: Laptop) -> None:
@@ -263,3 +265,78 @@ def test_only_a_local_desktop_takes_the_lid(logind: Logind, session: dict, state
 def test_unknown_timer_is_no_timer(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path=/nonexistent")
     assert not has_timer()
+
+
+def test_timer_works_before_systemd_247(logind: Logind, laptop: Laptop) -> None:
+    logind.version = 239
+    laptop.at(-3600, WANTED)
+    assert logind.timer
+
+
+@pytest.mark.parametrize(("name", "advised"), [("AccessDenied", True), ("InvalidArgs", False)])
+def test_only_a_lack_of_rights_is_blamed_on_the_user(name: str, advised: bool) -> None:
+    call = new_method_call(DBusAddress("/", "org.example"), "Start")
+    error = DBusErrorResponse(new_error(call, f"org.freedesktop.DBus.Error.{name}"))
+    assert ("as root" in str(refusal("systemd", "the timer", error))) is advised
+
+
+def test_docked_laptop_stays_lent_until_its_lid_moves(logind: Logind, laptop: Laptop) -> None:
+    logind.other_locks["PowerDevil"] = "handle-lid-switch"
+    for seconds, (closed, docked, state) in enumerate(
+        (
+            (True, True, Sleep.BLOCKED),
+            (True, False, Sleep.BLOCKED),
+            (True, False, Sleep.BLOCKED),
+            (False, False, Sleep.BLOCKED),
+            (True, False, Sleep.LID_CLOSED),
+        )
+    ):
+        logind.manager |= {"LidClosed": closed, "Docked": docked}
+        assert (laptop.at(5 * seconds), logind.suspends) == (state, state is Sleep.LID_CLOSED)
+
+
+def test_laptop_that_leaves_its_dock_and_mains_sleeps(logind: Logind, laptop: Laptop) -> None:
+    logind.other_locks["PowerDevil"] = "handle-lid-switch"
+    logind.manager |= {"LidClosed": True, "Docked": True}
+    laptop.at(0)
+    logind.manager["Docked"] = False
+    laptop.pull_plug()
+    assert (laptop.at(5), logind.suspends) == (Sleep.LID_CLOSED, 1)
+
+
+@pytest.mark.parametrize("on_battery", [False, True])
+def test_woken_laptop_with_a_closed_lid_stays_on_mains(
+    logind: Logind, laptop: Laptop, on_battery: bool
+) -> None:
+    laptop.at(-5005, attrs.evolve(LENT, wake_at=NOW))
+    laptop.at(-5000, WANTED)
+    logind.other_locks["PowerDevil"] = "handle-lid-switch"
+    logind.manager["LidClosed"] = True
+    if on_battery:
+        laptop.pull_plug()
+    laptop.at(-118, WANTED)
+    assert logind.suspends == on_battery
+
+
+@pytest.mark.parametrize(
+    ("session", "taker", "is_held"),
+    [
+        ({"Desktop": "KDE"}, "", True),
+        ({"Type": "tty"}, "PowerDevil", True),
+        ({"Desktop": "GNOME"}, "owner", False),
+        ({"Desktop": "KDE", "Active": False}, "", False),
+        ({"Desktop": "KDE", "Class": "greeter"}, "", False),
+        ({"Desktop": "KDE", "Remote": True}, "", False),
+    ],
+)
+def test_locked_plasma_gets_a_lock_for_idle(logind: Logind, laptop: Laptop, session, taker, is_held) -> None:
+    laptop.at(0)
+    logind.log_in("desk", **session)
+    logind.other_locks[taker] = "handle-lid-switch"
+    laptop.at(29)
+    for seconds, locked in enumerate((False, True, True, False, True)):
+        logind.change("desk", LockedHint=locked)
+        laptop.at(35 + 5 * seconds)
+        assert (("idle", "block") in logind.locks, logind.modes != []) == (locked and is_held, True)
+    laptop.at(60, CLOSED)
+    assert logind.locks == []

@@ -6,6 +6,7 @@ import pytest
 
 from fivespot.core import names
 from fivespot.core.agent.node import node_state
+from fivespot.core.agent.owner.waking import loan_alarms
 from fivespot.core.instant import format_instant, instant_or_none
 from fivespot.core.protocol.duties import KEEP_AWAKE, WAKE_UP
 from fivespot.core.protocol.request import reason_by_hand
@@ -126,3 +127,47 @@ def test_time_is_renewed_only_while_the_desk_waits() -> None:
         assert await minutes_old(after=0) == 0
 
     run(story, **ASKED)
+
+
+def test_host_rechecks_where_the_known_schedule_ends(subtests: pytest.Subtests) -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        early, change, late = hours_from_now(here, 1, 2, 3)
+        for name, active, kept_until, recheck_at, announced in (
+            ("before a window", False, None, None, change),
+            ("a keep ends before it", False, early, None, change),
+            ("a keep ends after its start", False, late, late, None),
+            ("a keep ends in this window", True, early, change, early),
+            ("a keep ends with it", True, change, change, None),
+            ("a keep ends after it", True, late, late, None),
+            ("in a window", True, None, change, None),
+        ):
+            here.schedule(active=active, until=change)
+            desk.change(annotations={names.KEPT_UNTIL: kept_until and format_instant(kept_until)})
+            await here.rest(90)
+            with subtests.test(name):
+                node = node_state(desk.body)
+                assert (node.recheck_at, instant_or_none(here.status().get("nextTransition"))) == (
+                    recheck_at,
+                    announced,
+                )
+                assert bool(loan_alarms(node)) is (announced is not None or kept_until is None)
+        here.edit(annotations={names.OVERRIDE: f"on until {format_instant(late)}"})
+        await here.rest(5)
+        assert node_state(desk.body).recheck_at == late
+        here.edit(reclaim={"keepAwake": True})
+        await here.rest(5)
+        assert not node_state(desk.body).wants_timer
+
+    run(story, **ASKED)
+
+
+@pytest.mark.parametrize("rejoin", [{}, {"rejoin": "NextWindow"}])
+def test_host_that_is_held_in_a_window_learns_the_next(rejoin: dict) -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        (morning,) = hours_from_now(here, 1)
+        here.schedule(active=True, until=morning)
+        await lend(desk)
+        await request(desk, reason_by_hand("repairs"))
+        assert (await wake_at(desk), node_state(desk.body).recheck_at) == (None, morning if rejoin else None)
+
+    run(story, **ASKED, **rejoin)

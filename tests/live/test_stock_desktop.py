@@ -135,25 +135,30 @@ def logind_restarts(office: Office) -> None:
     until("the agent has its sleep lock", lambda: SLEEP_LOCK in office.desktop.inhibitors())
 
 
-def root_suspends(office: Office) -> None:
+def root_suspends(office: Office, container: psutil.Process) -> None:
+    """The pod ends, although it ignores SIGTERM. The desk is lent again without a person."""
     before = office.desktop.suspends()
     office.type(f"ssh -t {NAME} sudo systemctl suspend")
     until("the desk has slept", lambda: office.desktop.suspends() > before)
+    until("the container has ended", lambda: not container.is_running())
+    until("the pod is gone", lambda: not office.plane.get("pods"))
+    office.agent_says("is not lent")
+    office.reach("Active")
 
 
 def night(office: Office) -> None:
-    """The idle timer begins a loan. Its pod outlasts all but the password."""
+    """The idle timer begins a loan. Its pods outlast all but a suspend and the password."""
     refused, suspends = len(office.desktop.refused_suspends()), office.desktop.suspends()
     idle_lock_lends(office)
     container, begun = run_first_pod(office), len(office.versions()) - 1
     idle_suspend_is_refused(office, refused, suspends)
     logind_restarts(office)
-    root_suspends(office)
     # A reclaim for one of these would take less time.
     time.sleep(15)
     assert warnings_of_check(office) == []
     assert all(map(is_open, office.versions()[begun:]))
-    password_ends(office, container)
+    root_suspends(office, container)
+    password_ends(office, run_first_pod(office))
 
 
 def morning(office: Office) -> None:

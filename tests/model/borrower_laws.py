@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from tests.model.life import Life
 
 UNMOUNT: Final = timedelta(seconds=30)
-_FORCE: Final = (act.Cause.RECLAIM, act.Cause.KILL_SWITCH, act.Cause.DRAIN_TIMEOUT)
+_FORCE: Final = (act.Cause.RECLAIM, act.Cause.KILL_SWITCH, act.Cause.DRAIN_TIMEOUT, act.Cause.HOST_STOPS)
 """The causes of deletions. All others are causes of evictions."""
 
 

@@ -356,11 +356,16 @@ class FaultyPorts(FakePorts):
 
     def _terminate(self, action: act.EvictPod | act.DeletePod) -> bool:
         """Begin the grace period of a pod, or shorten it. The pod stays until the move `pods_end`."""
-        before, forced = self.fake.pods, self.life.plain and action.grace_seconds == 1
-        self.fake.pods = tuple(
-            attrs.evolve(pod, deleting=True, forced=pod.forced or forced) if pod.uid == action.uid else pod
-            for pod in before
-        )
+        before = self.fake.pods
+        grace = action.grace_seconds if self.life.plain else None
+
+        def terminated(pod: PodView) -> PodView:
+            forced = pod.forced or grace == 1
+            return attrs.evolve(
+                pod, deleting=True, forced=forced, shortened=not forced and (pod.shortened or grace == 2)
+            )
+
+        self.fake.pods = tuple(terminated(pod) if pod.uid == action.uid else pod for pod in before)
         return self.fake.pods != before
 
     def _without_the_agent(self, action: act.Action) -> bool:

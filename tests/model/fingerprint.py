@@ -96,7 +96,7 @@ def _plain_node_mark(life: Life) -> Any:
     return (
         *(_loan_mark(node, life.now) for node in (life.fake.node, life.cache.get(Part.NODE))),
         life.foreign_cordon, life.scanned, life.fake.agent_config is None, status.lent_since is None,
-        tuple((pod.skips_drain, pod.forced, _age(life, pod.uid)) for pod in life.fake.pods),
+        tuple((pod.skips_drain, pod.forced, pod.shortened, _age(life, pod.uid)) for pod in life.fake.pods),
         life.history.needs_cordon, life.history.may_stay_cordoned, life.history.stripped,
         life.memory.drain.placed, any(pod.uid in life.memory.forced for pod in life.fake.pods),
         life.history.held_on != "", hearing_laws.has_old_wake_at(life), life.old_beats,

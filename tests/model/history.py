@@ -220,6 +220,7 @@ def _causes(life: "Life") -> set[act.Cause]:
     ended = unsteady or not model.RESOLVED.get(life.says, spot is not None and spot.active)
     present = {
         act.Cause.SCHEDULE: ended or for_owner,
+        act.Cause.HOST_STOPS: states.host_stops(node),
         act.Cause.OPERATOR: any(taken_out),
         act.Cause.REPLACEMENT: faulty,
         act.Cause.LEFT_OVER: not life.lent or act.Part.NODE in life.cache,

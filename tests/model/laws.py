@@ -37,6 +37,7 @@ from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.names import AWAKE_UNTIL, FINALIZER, HOST_IN_USE, PAUSED
 from fivespot.core.reconcile.caps import Stage, begins
 from tests.model.plain_node import decision_laws, states
+from tests.model.plain_node.states import host_stops
 
 ALLOWED: Final = {
     one: {other for other in Phase if other is not one and may_follow(one, other)} for one in (None, *Phase)
@@ -185,6 +186,8 @@ def nothing_is_destroyed_without_stored_intent(seen: Seen) -> str | None:
     for action in seen.actions:
         if not isinstance(action, _DESTRUCTIVE):
             continue
+        if isinstance(action, act.DeletePod) and host_stops(value_of(seen.obs.node)):
+            continue  # the Node stores this intent
         if isinstance(action, act.Delete):
             failed = action.role is act.Role.MACHINE and replacing == action.target.uid
             left = action.role is not act.Role.MACHINE and _machine_is_gone(seen)
@@ -222,7 +225,8 @@ def a_beginning_is_only_stored(seen: Seen) -> str | None:
     It may withdraw the Node's hours, as a cordon does. The kill switch waits for no status. A plain Node
     is closed, and its owner's reclaim begins, in the same reconcile: right after the status is stored.
     """
-    if seen.plain and seen.decision.intent and (seen.urgent or not seen.some(*_POD_ACTIONS)):
+    is_urgent = seen.urgent or host_stops(value_of(seen.obs.node))
+    if seen.plain and seen.decision.intent and (is_urgent or not seen.some(*_POD_ACTIONS)):
         return None
     before, after = seen.stored.shutdown, seen.status.shutdown
     tighter = after is not None and after.manner is Manner.NOW

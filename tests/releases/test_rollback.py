@@ -50,6 +50,7 @@ ONLY_READ = {
     names.LAST_APPLIED,
     names.MEMORY_PRESSURE,
     names.OVERRIDE_OF,
+    names.UNREACHABLE,
     *(f"node-role.kubernetes.io/{role}" for role in ("control-plane", "master", "controlplane", "etcd")),
 }
 _REPORT = "It only reports, and the next upgrade writes it again."

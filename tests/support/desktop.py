@@ -65,12 +65,14 @@ class Desktop:
         found = self.host.run("busctl", "-j", "get-property", _LOGIND, session, f"{_LOGIND}.Session", name)
         return str(json.loads(found)["data"])
 
-    def inhibitors(self) -> list[tuple[str, str, str]]:
-        """Return what, who and mode of each lock that `systemd-inhibit --list` shows."""
+    def inhibitors(self, *, delays: bool = False) -> list[tuple[str, str, str]]:
+        """Return what, who and mode of each lock that blocks, or else of each that `delays`."""
         (found,) = json.loads(self.host.run("busctl", "-j", "call", _LOGIND, *_MANAGER, "ListInhibitors"))[
             "data"
         ]
-        return [(what, who, mode) for what, who, _why, mode, _uid, _pid in found]
+        return [
+            (what, who, mode) for what, who, _why, mode, _uid, _pid in found if (mode == "delay") is delays
+        ]
 
     def set_hint(self, session: str, *, to: bool, hint: str = "Locked") -> None:
         """Report to logind as GNOME and KDE do."""

@@ -29,10 +29,11 @@ def forget_settings() -> None:
 
 @contextmanager
 def isolated_from_the_user() -> Iterator[None]:
-    """Hide the user's home, proxies and agent. Slow tests need the first two for pip and apt."""
+    """Hide the user's home, proxies, agent and logind. Slow tests need the first two for pip and apt."""
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("HOME", "/nonexistent")
         patch.setenv("FIVESPOT_AGENT_SOCKET", "/nonexistent/agent.sock")
+        patch.setenv("DBUS_SYSTEM_BUS_ADDRESS", "unix:path=/nonexistent/bus")
         # It would hide a missing flush.
         patch.delenv("PYTHONUNBUFFERED", raising=False)
         for name in ("http_proxy", "https_proxy", "all_proxy", "no_proxy"):

@@ -38,6 +38,7 @@ class Logind:
         self.address, self.version = address, version
         self.sessions: dict[str, dict[str, Any]] = {}
         self.manager = {"LidClosed": False, "HandleLidSwitch": "suspend"}
+        self.manager |= {"PreparingForSleep": False, "PreparingForShutdown": False}
         self.other_locks: dict[str, str] = {}
         """What each other program has locked."""
         self.suspends = 0
@@ -50,7 +51,7 @@ class Logind:
         self.uid, self.hangs = 1000, False
         self.obeys_only_root = False
         """Whether the caller of `SetLockedHint` is refused, as the agent in a pod is."""
-        self._locks: dict[int, str] = {}
+        self._locks: dict[int, tuple[str, str]] = {}
         self._jobs: queue.SimpleQueue[tuple[Callable[[], object], Future] | None] = queue.SimpleQueue()
         self._connect()
         self._thread = Thread(target=self._serve, daemon=True)
@@ -118,9 +119,23 @@ class Logind:
         self.start()
 
     @property
+    def locks(self) -> list[tuple[str, str]]:
+        """What each lock that is held is for, and its mode."""
+        return [lock for end, lock in list(self._locks.items()) if not select.select([end], [], [], 0)[0]]
+
+    @property
     def modes(self) -> list[str]:
-        """The mode of each sleep lock that is held."""
-        return [mode for end, mode in list(self._locks.items()) if not select.select([end], [], [], 0)[0]]
+        """The mode of each lock that blocks the sleep."""
+        return [mode for what, mode in self.locks if what == "sleep"]
+
+    @property
+    def is_delayed(self) -> bool:
+        return ("sleep:shutdown", "delay") in self.locks
+
+    def prepare_for(self, stop: str, *, begins: bool = True) -> None:
+        """Announce a `Sleep` or a `Shutdown`, or its end."""
+        self.manager[f"PreparingFor{stop}"] = begins
+        self._send(DBusAddress(_TOP, interface=f"{_NAME}.Manager"), f"PrepareFor{stop}", "b", (begins,))
 
     def lose_locks(self) -> None:
         while self._locks:
@@ -187,12 +202,19 @@ class Logind:
                 self.timer = ""
             case "StartTransientUnit", _ if self.timer:
                 return new_error(call, f"{_SYSTEMD}.UnitExists")
+            case "StartTransientUnit", (*_, [(_, service)]) if self._lacks_path(
+                dict(service)["ExecStart"][1]
+            ):
+                return new_error(call, f"{_ERROR}.InvalidArgs")
             case "StartTransientUnit", (_, _, properties, _):
                 ((_, at),) = dict(properties)["TimersCalendar"][1]
                 self.timer = at if self.has_alarm_clock and dict(properties)["WakeSystem"][1] else ""
             case _:
                 return new_error(call, f"{_SYSTEMD}.NoSuchUnit")
         return new_method_return(call, "o", ("/job",))
+
+    def _lacks_path(self, commands: list[tuple]) -> bool:
+        return self.version < 247 and not commands[0][0].startswith("/")
 
     def _answer(self, call: Message) -> None:
         if call.header.fields[HeaderFields.member].startswith(("Inhibit", "Suspend")):
@@ -207,6 +229,7 @@ class Logind:
                 self._reply(call, "a(susso)", listed)
             case "ListInhibitors", _:
                 locks = [(what, who, "", "block", 1000, 1) for who, what in self.other_locks.items()]
+                locks += [(what, "5-Spot", "why", mode, 0, 1) for what, mode in self.locks]
                 self._reply(call, "a(ssssuu)", locks)
             case "GetAll", _ if session is not None:
                 self.reads += 1
@@ -225,9 +248,9 @@ class Logind:
         match call.header.fields[HeaderFields.member], call.body:
             case "Inhibit", (*_, "block-weak") if self.version < 257:
                 self._refuse(call, "InvalidArgs")
-            case "Inhibit", (*_, mode) if not self.refuses_locks:
+            case "Inhibit", (what, _, _, mode) if not self.refuses_locks:
                 ours, theirs = os.pipe()
-                self._locks[ours] = mode
+                self._locks[ours] = what, mode
                 self.most_locks = max(self.most_locks, len(self.modes))
                 self._reply(call, "h", theirs)
                 os.close(theirs)

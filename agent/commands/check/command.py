@@ -29,7 +29,6 @@ from fivespot.core.agent.owner.load import Usage, load_text
 from fivespot.core.agent.owner.obstacles import obstacles, session_count
 from fivespot.core.agent.owner.power import is_on_battery
 from fivespot.core.agent.owner.sleep import lock_end
-from fivespot.core.agent.owner.waking import alarms_of
 from fivespot.core.errors import FivespotError
 from fivespot.core.protocol.duties import UNLOCK
 from fivespot.core.protocol.marks import node_patch
@@ -175,7 +174,7 @@ def _load(options: Options, node: NodeState | None) -> Iterator[str]:
 
 
 def _sleep_lock(node: NodeState | None) -> Iterator[str]:
-    if not (lock_end(node) or alarms_of(node)):
+    if node is None or not (lock_end(node) or node.wants_timer):
         return
     from fivespot.adapters.node.sleep import block_sleep  # noqa: PLC0415 - saves memory in `run`
 

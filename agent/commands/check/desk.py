@@ -3,16 +3,19 @@
 from collections.abc import Collection
 from contextlib import suppress
 from datetime import UTC, datetime
+from pathlib import Path
 
 from fivespot.adapters.node.bus import BusError
-from fivespot.adapters.node.desktop import desktop_programs
+from fivespot.adapters.node.desktop import desktop_programs, host_processes
+from fivespot.adapters.node.files import read_file
 from fivespot.adapters.node.logind import sessions
 from fivespot.adapters.node.power import has_alarm_clock, power_supplies
 from fivespot.adapters.node.procfs import Procfs
+from fivespot.adapters.node.service import NETWORK_HOOK, UNIT, has_network_manager
 from fivespot.adapters.node.sleep import lid
 from fivespot.adapters.node.wake_timer import has_timer
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.owner.obstacles import Desk
+from fivespot.core.agent.owner.obstacles import AUTOSUSPEND, AUTOSUSPEND_CONFIG, Desk
 from fivespot.core.agent.owner.power import Lid, is_on_battery
 from fivespot.core.agent.owner.sleep import needed_sleep
 from fivespot.core.agent.owner.waking import next_alarm
@@ -36,4 +39,11 @@ def read_desk(procfs: Procfs, node: NodeState | None, matches: Collection[str], 
         needed=needed_sleep(closed, on_battery=is_on_battery(power_supplies())),
         has_alarm_clock=has_alarm_clock(),
         has_timer=next_alarm(node, now) is None or has_timer(),
+        has_deaf_autosuspend=_has_deaf_autosuspend(procfs),
+        lacks_network_hook=UNIT.exists() and has_network_manager() and not NETWORK_HOOK.exists(),
     )
+
+
+def _has_deaf_autosuspend(procfs: Procfs) -> bool:
+    is_told = b"5-Spot" in (read_file(Path(AUTOSUSPEND_CONFIG)) or b"")
+    return not is_told and any(host_processes(procfs, AUTOSUSPEND))

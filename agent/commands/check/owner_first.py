@@ -4,10 +4,10 @@ import os
 from collections.abc import Iterator
 from pathlib import Path
 
+from fivespot.adapters.node.desktop import host_processes
 from fivespot.adapters.node.originals import kernel_text
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.adapters.node.service import OWNER_FIRST_UNIT
-from fivespot.core.agent.matching.process import is_pod_cgroup
 from fivespot.core.agent.resources.rivals import EARLYOOM, earlyoom_warnings, scheduler_warnings
 
 
@@ -22,16 +22,7 @@ def owner_first_warnings(procfs: Procfs, root: Path = Path("/")) -> Iterator[str
 
 
 def _earlyooms(procfs: Procfs) -> Iterator[list[str]]:
-    """Yield the arguments of each earlyoom outside the pods. Read no other command line: that can hang."""
-    try:
-        pids = procfs.pids()
-    except OSError:
-        # The test of the processes reports this.
-        return
-    for pid in pids:
-        folder = f"{procfs.root}/{pid}"
-        if kernel_text(f"{folder}/comm").strip() != EARLYOOM:
-            continue
-        in_pod = is_pod_cgroup(kernel_text(f"{folder}/cgroup").encode())
-        if not in_pod and (cmdline := kernel_text(f"{folder}/cmdline")):
+    """Yield the arguments of each earlyoom. Read no other command line: that can hang."""
+    for folder in host_processes(procfs, EARLYOOM):
+        if cmdline := kernel_text(folder / "cmdline"):
             yield cmdline.split("\0")[1:]

@@ -34,7 +34,7 @@ class LockHolder:
                 return None
             case TakeLock():
                 try:
-                    self._replace(sleep.block_sleep(call.reason))
+                    self._replace(sleep.block_sleep(call.reason, blocks_idle=call.blocks_idle))
                 except FivespotError as error:
                     self._replace(None)
                     return LockAnswered(str(error))
@@ -59,10 +59,12 @@ class LockHolder:
         with suppress(FivespotError):
             lid = sleep.lid()
         sessions: tuple[Session, ...] = ()
+        lid_takers: tuple[str, ...] = ()
         problem = ""
         if with_sessions:
             try:
                 sessions = tuple(logind.sessions())
+                lid_takers = sleep.lid_takers()
             except FivespotError as error:
                 problem = str(error)
         return PowerRead(
@@ -70,5 +72,6 @@ class LockHolder:
             on_battery=is_on_battery(self._supplies()),
             lock_is_held=self._lock is not None and self._lock.is_held(),
             sessions=sessions,
+            lid_takers=lid_takers,
             problem=problem,
         )

@@ -22,6 +22,9 @@ _SILENT_LOCKERS: Final = (
     ("i3", "i3lock", "xss-lock"),
 )
 _REPORTING: Final = frozenset({GNOME, "plasmashell", "light-locker", "xss-lock"})
+AUTOSUSPEND: Final = "autosuspend"
+AUTOSUSPEND_CONFIG: Final = "/etc/autosuspend.conf"
+_SHOWS_LOCK: Final = "systemd-inhibit --list | grep -q '^5-Spot.*block'"
 _PAGE: Final = "see docs/reclaim.md#desktops-and-lockers"
 
 
@@ -68,6 +71,8 @@ class Desk:
         needed: why lid or battery allow no sleep lock now.
         has_alarm_clock: whether the kernel has a clock that ends a suspend.
         has_timer: whether systemd lacks no timer that the Node asks for.
+        has_deaf_autosuspend: whether autosuspend runs, and its configuration does not name 5-Spot.
+        lacks_network_hook: whether the installed agent lacks its script for NetworkManager.
     """
 
     now: datetime
@@ -80,6 +85,8 @@ class Desk:
     needed: Sleep | None = None
     has_alarm_clock: bool = True
     has_timer: bool = True
+    has_deaf_autosuspend: bool = False
+    lacks_network_hook: bool = False
 
     @property
     def waits(self) -> bool:
@@ -145,20 +152,31 @@ def _of_sessions(desk: Desk) -> Iterator[str]:
 
 
 def _of_sleep(desk: Desk) -> Iterator[str]:
+    if desk.lacks_network_hook:
+        yield (
+            "NetworkManager ends the network at a suspend before the pods can end; "
+            "run `5spot-agent install` again"
+        )
     if (node := desk.node) is None:
         return
     for uid, times in desk.gnome.items():
         if times is None:
             yield f"GNOME's settings of uid {uid} cannot be read, so its idle times are unknown; use sudo"
-        elif times.suspend is not None and node.wake_at is None:
+        elif times.suspend is not None and not node.wants_timer:
             greeter = not any(it.uid == uid and it.is_of_person for it in desk.sessions)
             yield from _of_idle_suspend(
                 node, times.suspend, 0 if greeter or not desk.on_unlock else times.lock
             )
-    if desk.needed is not None and (node.wake_at or lock_end(node)):
+    if desk.needed is not None and (node.wants_timer or lock_end(node)):
         why = "its lid is closed" if desk.needed is Sleep.LID_CLOSED else "it runs on battery"
         yield f"the host is not kept awake now, because {why}"
-    if node.wake_at is not None and not desk.has_alarm_clock:
+    if desk.has_deaf_autosuspend and (node.wants_timer or node.awake_until is not None):
+        yield (
+            "autosuspend ignores the agent's sleep lock, and suspends this host under its pods; add to "
+            f"{AUTOSUSPEND_CONFIG} a section [check.5-Spot] with `enabled = true`, `class = ExternalCommand` "
+            f"and `command = {_SHOWS_LOCK}`, and restart autosuspend"
+        )
+    if node.wants_timer and not desk.has_alarm_clock:
         yield f"the kernel has no alarm clock in /sys/class/rtc, so {WAKE_UP.path} cannot end a suspend"
     elif not desk.has_timer:
         yield f"systemd has no timer for {WAKE_UP.path}; check that the agent runs, and read its log"

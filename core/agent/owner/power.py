@@ -4,6 +4,8 @@ from collections.abc import Collection, Iterable, Mapping
 from enum import Enum
 from typing import Any, Final
 
+from fivespot.core.agent.owner.sessions import Session
+
 LID_PROPERTIES: Final = (
     "Docked",
     "OnExternalPower",
@@ -12,41 +14,78 @@ LID_PROPERTIES: Final = (
     "HandleLidSwitchExternalPower",
 )
 """Of logind's manager, for `lid_of`."""
-_SUSPEND_THEMSELVES: Final = ("kde", "plasma", "powerdevil", "xfce", "mate", "cinnamon", "lxqt")
-"""The desktops that take the lid from logind in order to handle it. Other programs take it to stay awake."""
+_PLASMA: Final = frozenset({"kde", "plasma", "plasmawayland", "plasmax11"})
+_POWERDEVIL: Final = "powerdevil"
+_LID_DESKTOPS: Final = _PLASMA | {"xfce", "mate", "lxqt", "cinnamon", "cinnamon2d", "cinnamon-wayland"}
+_LID_PROGRAMS: Final = frozenset({_POWERDEVIL, "xfce4-power-manager"})
+"""These take the lid from logind in order to handle it. Others take it to stay awake, and GNOME does so in
+the name of the account."""
 _NEARLY_EMPTY: Final = 10
 """Percent. UPower acts at 2."""
 
 
 class Lid(Enum):
-    """The lid of a laptop. One that may be closed without a sleep, as in a dock, counts as open."""
+    """The lid of a laptop. One that is set to cause no sleep counts as open."""
 
     OPEN = "open"
+    DOCKED = "closed in a dock"
+    """It causes no sleep there."""
     CLOSED = "closed"
     """logind suspends the host, and tries until that works."""
     CLOSED_FOR_DESKTOP = "closed for the desktop"
     """The desktop has taken the lid from logind. Plasma then asks only once for a suspend."""
 
+    @property
+    def wants_sleep(self) -> bool:
+        """Whether the host should sleep because of its lid."""
+        return self in {Lid.CLOSED, Lid.CLOSED_FOR_DESKTOP}
 
-def lid_of(logind: Mapping[str, Any], takers: Collection[str], desktops: Collection[str]) -> Lid:
+
+def lid_of(
+    logind: Mapping[str, Any],
+    takers: Collection[str],
+    desktops: Collection[str],
+    *,
+    has_monitor: bool = False,
+) -> Lid:
     """Return the state of a closed lid, by the rules of logind.conf(5).
 
     Args:
         logind: its properties; None for a missing one.
         takers: the programs that have a lock for `handle-lid-switch`.
         desktops: the names of the local desktops.
+        has_monitor: whether a second screen is connected. logind does not count one that is dark.
     """
-    if logind["Docked"]:
+    is_docked = logind["Docked"] or has_monitor
+    if is_docked:
         action = logind["HandleLidSwitchDocked"] or "ignore"
     else:
         on_mains = logind["HandleLidSwitchExternalPower"] if logind["OnExternalPower"] else None
         action = on_mains or logind["HandleLidSwitch"]
     if action in {"ignore", "lock"}:
-        return Lid.OPEN
+        return Lid.DOCKED if is_docked else Lid.OPEN
     if not takers:
         return Lid.CLOSED
-    names = (it.lower() for it in (*takers, *desktops))
-    return Lid.CLOSED_FOR_DESKTOP if any(it.startswith(_SUSPEND_THEMSELVES) for it in names) else Lid.OPEN
+    is_handled = _has_name(takers, _LID_PROGRAMS) or _has_name(desktops, _LID_DESKTOPS)
+    return Lid.CLOSED_FOR_DESKTOP if is_handled else Lid.OPEN
+
+
+def lid_after(before: Lid | None, found: Lid, *, on_battery: bool) -> Lid:
+    """Return the lid that counts. On mains, one that was closed in a dock stays there until it is opened.
+
+    A monitor that goes dark may look like a dock that is gone.
+    """
+    return Lid.DOCKED if before is Lid.DOCKED and found.wants_sleep and not on_battery else found
+
+
+def is_plasma(session: Session, takers: Collection[str]) -> bool:
+    """Whether a session is a Plasma at the screen. One that was started from a console has no name."""
+    is_named = _has_name([session.desktop], _PLASMA) or _has_name(takers, {_POWERDEVIL})
+    return is_named and session.is_of_person and session.is_local and session.active
+
+
+def _has_name(names: Iterable[str], known: Collection[str]) -> bool:
+    return any(it.lower() in known for it in names)
 
 
 def is_on_battery(supplies: Iterable[Mapping[str, str]]) -> bool:

@@ -52,7 +52,7 @@ def sleep_asked_by(node: NodeState | None, now: datetime, *, owner_there: bool) 
 
 def needed_sleep(lid: Lid, *, on_battery: bool) -> Sleep | None:
     """Return why the host has to be free to sleep, whatever the cluster asks for; None if it need not."""
-    if lid is not Lid.OPEN:
+    if lid.wants_sleep:
         return Sleep.LID_CLOSED
     return Sleep.ON_BATTERY if on_battery else None
 
@@ -70,7 +70,7 @@ def owed_since(
 
 def is_due(since: datetime | None, lid: Lid, now: datetime) -> bool:
     """Whether it is time to settle an owed sleep."""
-    return since is not None and (lid is not Lid.OPEN or now - since >= _UNPLUGGED)
+    return since is not None and (lid.wants_sleep or now - since >= _UNPLUGGED)
 
 
 def has_to_suspend(lid: Lid, sessions: Collection[Session]) -> bool:
@@ -79,7 +79,7 @@ def has_to_suspend(lid: Lid, sessions: Collection[Session]) -> bool:
     It does not if logind handles the lid, if a person uses the host, or if there is no desktop or greeter
     that would have asked for a suspend.
     """
-    if lid is not Lid.OPEN:
+    if lid.wants_sleep:
         return lid is Lid.CLOSED_FOR_DESKTOP
     screens = [it for it in sessions if it.is_local and not it.has_ended]
     return any(it.is_graphical or it.is_desktop for it in screens) and sign_of(sessions) is None

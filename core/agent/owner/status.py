@@ -62,7 +62,8 @@ class Loan:
         signs, away: why the owner counts as there, and for how many seconds the owner has been away.
         sleep: the state of the sleep lock.
         alarm: when the timer of `wakeUp` ends a sleep; None without a timer.
-        alarm_problem: why there is none.
+        expects_loan: whether that is for an announced loan. Otherwise the host only reads its Node then.
+        alarm_problem: why there is no timer.
     """
 
     name: str
@@ -81,6 +82,7 @@ class Loan:
     away: float = 0.0
     sleep: Sleep = Sleep.ALLOWED
     alarm: datetime | None = None
+    expects_loan: bool = True
     alarm_problem: str = ""
 
     @property
@@ -173,6 +175,8 @@ def status_lines(
     if why_blind:
         yield f"The agent may miss your programs now: {one_line(why_blind)}."
     yield from limits_of_request(loan)
+    if loan.alarm is not None and not loan.expects_loan:
+        yield f"If it sleeps, it wakes itself on {_shown(loan.alarm, zone)} to ask when it is wanted."
 
 
 def limits_of_request(loan: Loan) -> list[str]:
@@ -187,9 +191,9 @@ def limits_of_request(loan: Loan) -> list[str]:
 def _sleep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     if loan.is_closed and loan.sleep.value:
         yield loan.sleep.value
-    if loan.alarm is not None:
+    if loan.alarm is not None and loan.expects_loan:
         yield f"If it sleeps, it wakes itself on {_shown(loan.alarm, zone)} for the next loan."
-    elif loan.alarm_problem and loan.node is not None and loan.node.wake_at is not None:
+    elif loan.alarm_problem and loan.node is not None and loan.node.wants_timer:
         yield f"If it sleeps, it misses the next loan: {one_line(loan.alarm_problem)}."
 
 

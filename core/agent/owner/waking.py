@@ -1,7 +1,7 @@
 """`spec.reclaim.wakeUp` on the host: when its timer wakes it, and how long it waits for a loan (ADR/0066)."""
 
 from datetime import datetime, timedelta
-from typing import Final
+from typing import Final, NamedTuple
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.instant import later
@@ -13,23 +13,60 @@ _LOAN_TIMEOUT: Final = timedelta(minutes=10)
 """After `wake-at`, the host waits so long for a word of the controller."""
 _RESUME: Final = timedelta(minutes=1)
 """From the alarm to the agent's first check."""
+_SECOND_CHANCE: Final = timedelta(minutes=15)
+"""From a suspend during a window to the one wake for the rest of that window."""
+_LONGEST_SLEEP: Final = timedelta(hours=12)
+"""For a host whose Node names no time in the future."""
+_ABANDONED_AFTER: Final = timedelta(days=7)
+"""If each time on the Node is older, no controller runs, and the host sleeps on."""
 
 
-def alarms_of(node: NodeState | None) -> tuple[datetime, ...]:
-    """Return when the host has to be awake.
+class SuspendAlarm(NamedTuple):
+    """The alarm that a suspend has added to those of the Node.
+
+    Attributes:
+        at: None if it has added none.
+        window_end: of the last window in which the host has had its second chance.
+    """
+
+    at: datetime | None = None
+    window_end: datetime | None = None
+
+
+def loan_alarms(node: NodeState | None) -> tuple[datetime, ...]:
+    """Return when the host has to be awake for an announced loan.
 
     The count of `awayFor` begins again after a sleep, so the first alarm is that much earlier. The second is
     for a host that is suspended by hand between the two.
     """
-    if node is None or node.wake_at is None:
+    if node is None or node.wake_at is None or node.wake_at == node.recheck_at:
         return ()
     away_for = timedelta(seconds=node.away_for.seconds if node.away_for else 0)
     return later(node.wake_at, -away_for - _MARGIN), node.wake_at
 
 
-def next_alarm(node: NodeState | None, now: datetime) -> datetime | None:
-    """Return the time for the timer; None if the host needs none."""
-    return next((it for it in _timer_alarms(node) if it > now), None)
+def next_alarm(node: NodeState | None, now: datetime, added: datetime | None = None) -> datetime | None:
+    """Return the time for the timer; None if the host needs none. `added` is a `SuspendAlarm.at`."""
+    return min((it for it in _timer_alarms(node, added) if it > now), default=None)
+
+
+def alarm_at_suspend(
+    node: NodeState | None, now: datetime, before: SuspendAlarm, *, on_battery: bool
+) -> SuspendAlarm:
+    """Return the alarm for a host that is about to sleep.
+
+    A wanted host gets a second chance once in each window. A host that would have no timer gets one.
+    """
+    if node is None or on_battery or not node.wants_timer or _is_abandoned(node, now):
+        return SuspendAlarm(None, before.window_end)
+    soon = later(now, _SECOND_CHANCE)
+    latest = later(now, _LONGEST_SLEEP)
+    window_end = node.recheck_at or latest
+    alarms = loan_alarms(node)
+    is_wanted = bool(alarms) and alarms[-1] <= now and soon < window_end and not node.is_kept(now)
+    if is_wanted and (before.window_end is None or before.window_end <= now):
+        return SuspendAlarm(soon, window_end)
+    return SuspendAlarm(latest if next_alarm(node, now) is None else None, before.window_end)
 
 
 def awaits_loan(node: NodeState | None, now: datetime) -> bool:
@@ -37,16 +74,27 @@ def awaits_loan(node: NodeState | None, now: datetime) -> bool:
 
     `wanted-until` may be days ahead. So it counts only while the controller renews `wake-at`.
     """
-    if node is None or not (alarms := alarms_of(node)):
+    if node is None or not (alarms := loan_alarms(node)):
         return False
     return alarms[0] <= now < later(alarms[-1], LEASE if node.is_asked(now) else _LOAN_TIMEOUT)
 
 
-def was_woken(node: NodeState | None, checked: datetime, now: datetime) -> bool:
+def was_woken(node: NodeState | None, checked: datetime, now: datetime, added: datetime | None) -> bool:
     """Whether it was the timer that has ended a sleep since the last check."""
-    return any(checked < it <= now < later(it, _RESUME) for it in _timer_alarms(node))
+    return any(checked < it <= now < later(it, _RESUME) for it in _timer_alarms(node, added))
 
 
-def _timer_alarms(node: NodeState | None) -> list[datetime]:
-    """Return the alarms that get a timer. A host is not woken while its owner keeps it."""
-    return [it for it in alarms_of(node) if node is not None and not node.is_kept(it)]
+def _timer_alarms(node: NodeState | None, added: datetime | None) -> list[datetime]:
+    """Return the alarms that get a timer. A kept host is not woken. It asks for its next loan afterwards."""
+    if node is None:
+        return []
+    alarms = [it for it in (*loan_alarms(node), node.recheck_at, added) if it is not None]
+    marks = (it for it in (node.wake_at, node.recheck_at) if it is not None)
+    if node.kept_until is not None and any(map(node.is_kept, marks)):
+        alarms.append(node.kept_until)
+    return [it for it in alarms if not node.is_kept(it)]
+
+
+def _is_abandoned(node: NodeState, now: datetime) -> bool:
+    marks = (node.wake_at, node.recheck_at, node.awake_until)
+    return all(later(it, _ABANDONED_AFTER) < now for it in marks if it is not None)

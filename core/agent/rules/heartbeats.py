@@ -7,7 +7,7 @@ from attrs import evolve
 from fivespot.core.agent.actions import WriteHeartbeat
 from fivespot.core.agent.events import ScanFinished, ShortageRead
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.rules import sleep_lock, wake_timer
+from fivespot.core.agent.rules import host_stop, sleep_lock, wake_timer
 from fivespot.core.agent.rules.keeps import undelivered_end
 from fivespot.core.agent.rules.scans import scan_result
 from fivespot.core.agent.rules.triggers import trigger_states
@@ -15,6 +15,7 @@ from fivespot.core.agent.rules.watch import presence_now
 from fivespot.core.agent.state import AgentState, Clocks, Step
 from fivespot.core.protocol.heartbeat import RENEW_AFTER, Heartbeat, of_duty, of_words
 
+_NO_SCAN: Final = Heartbeat(digest="none")
 _LOAN_FOLLOWS: Final = 5.0
 """Seconds after the answer that the owner is away in which a loan will probably begin."""
 
@@ -34,7 +35,7 @@ def due_write(state: AgentState, clocks: Clocks) -> WriteHeartbeat | None:
     node = state.node
     if node is None or not _may_write(state, node, clocks):
         return None
-    heartbeat = _heartbeat(state, node, clocks) or _withdrawal(state, node, clocks)
+    heartbeat = _last_word(state, node) or _heartbeat(state, node, clocks) or _withdrawal(state, node, clocks)
     if heartbeat is None or (heartbeat == node.heartbeat and clocks.uptime < state.heartbeats.renew_at):
         return None
     return WriteHeartbeat(node, heartbeat, clocks.now)
@@ -68,6 +69,13 @@ def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
         # The answer includes each waiting match, and a build may never stop matching.
         return node.is_asked(clocks.now)
     return state.is_armed and not state.requests.waiting
+
+
+def _last_word(state: AgentState, node: NodeState) -> Heartbeat | None:
+    """Return the heartbeat of a lent host that is about to stop. It lets no pod in, so it needs no scan."""
+    if node.closed or not host_stop.is_stopping(state):
+        return None
+    return evolve(node.heartbeat or _NO_SCAN, answer=None, host_stops=True)
 
 
 def _heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat | None:

@@ -23,7 +23,7 @@ from fivespot.core.agent.actions import (
 from fivespot.core.agent.events import CallFailed, Failure, NodeMissing, NodeRead, StatusAsked
 from fivespot.core.agent.node import identity_problem
 from fivespot.core.agent.owner.delivery import awaits_kubelet
-from fivespot.core.agent.rules import heartbeats, keeps, requests
+from fivespot.core.agent.rules import heartbeats, host_stop, keeps, requests
 from fivespot.core.agent.state import AgentState, Clocks, KnownNode, Step, with_urgent_sync
 from fivespot.core.retry import doubling_delay
 
@@ -31,6 +31,8 @@ _SYNC_INTERVAL: Final = 10.0
 """Seconds between two regular syncs. They also keep the connection open."""
 _BEFORE_LOAN: Final = 0.5
 """The same while a loan is about to begin."""
+_BEFORE_STOP: Final = 0.2
+"""The same while a suspend or a shutdown waits for the pods."""
 _FIRST_RETRY: Final = 0.1
 _LAST_RETRY: Final = 1.5
 """Seconds between two syncs that fail while the owner waits."""
@@ -191,7 +193,9 @@ def _paused(state: AgentState, clocks: Clocks, seconds: float) -> AgentState:
 
 def _rest(state: AgentState, clocks: Clocks) -> AgentState:
     """Return the state without a call in flight, and with the time of the next regular sync."""
-    if state.sync.failures:
+    if host_stop.delays_stop(state):
+        delay = _BEFORE_STOP
+    elif state.sync.failures:
         delay = doubling_delay(state.sync.failures, _FIRST_RETRY, _LAST_RETRY)
     elif clocks.uptime < state.heartbeats.expects_loan_until:
         delay = _BEFORE_LOAN

@@ -19,12 +19,12 @@ from fivespot.core.agent.actions import (
 )
 from fivespot.core.agent.events import LockAnswered, NodeRead, PowerRead, SuspendAnswered
 from fivespot.core.agent.owner import sleep
-from fivespot.core.agent.owner.power import Lid
+from fivespot.core.agent.owner.power import Lid, is_plasma, lid_after
 from fivespot.core.agent.owner.sleep import LOCK_REASONS, Sleep, lock_end
-from fivespot.core.agent.owner.waking import alarms_of, was_woken
+from fivespot.core.agent.owner.waking import loan_alarms, was_woken
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.rules.watch import presence_now
-from fivespot.core.agent.state import AgentState, Clocks, Step
+from fivespot.core.agent.state import AgentState, Clocks, SleepLock, Step
 from fivespot.core.instant import later
 from fivespot.core.protocol.duties import KEEP_AWAKE
 from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
@@ -32,6 +32,8 @@ from fivespot.core.protocol.marks import LEASE
 
 _CHECK_INTERVAL: Final = 5.0
 """Seconds between two checks of the battery, the lid and the lock."""
+_SESSIONS_INTERVAL: Final = 30.0
+"""Seconds between two searches for a Plasma. Its shortest idle time is a minute."""
 _PART: Final = "sleep lock"
 
 
@@ -46,7 +48,7 @@ def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
         return Sleep.EXPIRED
     # A closed Node gets no request, so only the agent knows of one during the wait for a loan.
     by_hand_at = state.requests.by_hand_at
-    if wanted is Sleep.AWAITS_LOAN and by_hand_at and alarms_of(node)[0] <= by_hand_at <= clocks.now:
+    if wanted is Sleep.AWAITS_LOAN and by_hand_at and loan_alarms(node)[0] <= by_hand_at <= clocks.now:
         return Sleep.ALLOWED
     return wanted
 
@@ -76,22 +78,26 @@ def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> Step:
 def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> Step:
     """Take the lock if lid and battery allow it. Otherwise end it, and make up for a prevented sleep."""
     wanted = wanted_sleep(state, clocks)
-    needed = sleep.needed_sleep(event.lid, on_battery=event.on_battery)
     lock = state.lock
-    owed_since = sleep.owed_since(lock.owed_since, needed, clocks.now, kept_awake=lock.kept_awake)
-    state = evolve(state, lock=evolve(lock, call=None, wanted=wanted))
+    lid = lid_after(lock.lid, event.lid, on_battery=event.on_battery)
+    needed = sleep.needed_sleep(lid, on_battery=event.on_battery)
+    # On mains, only a lid that the agent has seen open shows that a person wants a sleep.
+    has_prevented = lock.kept_awake and (event.on_battery or lock.lid is Lid.OPEN)
+    owed_since = sleep.owed_since(lock.owed_since, needed, clocks.now, kept_awake=has_prevented)
+    state = evolve(state, lock=evolve(_with_sessions(lock, event, clocks), call=None, wanted=wanted, lid=lid))
+    blocks_idle = state.lock.blocks_idle
     if wanted not in LOCK_REASONS:
         state, actions = _enter(state, wanted)
     elif needed is not None:
         state, actions = _enter(state, needed)
-    elif wanted is lock.state and event.lock_is_held:
+    elif wanted is lock.state and event.lock_is_held and blocks_idle == lock.blocks_idle:
         actions = ()
     else:
-        state, actions = _call(state, TakeLock(LOCK_REASONS[wanted]))
+        state, actions = _call(state, TakeLock(LOCK_REASONS[wanted], blocks_idle))
     if owed_since is None:
         return _owes_nothing(state).after(*actions)
     state = evolve(state, lock=evolve(state.lock, owed_since=owed_since))
-    return _make_up(state, event, clocks).after(*actions)
+    return _make_up(state, evolve(event, lid=lid), clocks).after(*actions)
 
 
 def on_lock_answered(state: AgentState, event: LockAnswered, _clocks: Clocks) -> Step:
@@ -129,27 +135,44 @@ def heartbeat_part(state: AgentState) -> Heartbeat:
 
 def _is_in_use(state: AgentState) -> bool:
     node = state.node
-    is_asked = node is not None and (node.wake_at is not None or lock_end(node) is not None)
+    is_asked = node is not None and (node.wants_timer or lock_end(node) is not None)
     return is_asked or state.lock.state is not Sleep.ALLOWED or state.lock.owed_since is not None
 
 
 def _check(state: AgentState, wanted: Sleep, clocks: Clocks) -> Step:
     checked_at = state.lock.checked_at
     kept_awake = state.lock.state in LOCK_REASONS
+    has_slept = checked_at is not None and clocks.has_slept_since(checked_at)
+    lid = state.lock.lid
+    if lid is Lid.OPEN and (has_slept or not kept_awake):
+        lid = None
     actions: tuple[Action, ...] = ()
-    if checked_at is not None and clocks.has_slept_since(checked_at):
+    if checked_at is not None and has_slept:
         state, actions = _owes_nothing(state)
-        kept_awake = was_woken(node_with_keep(state, clocks), checked_at.now, clocks.now)
+        kept_awake = was_woken(node_with_keep(state, clocks), checked_at.now, clocks.now, state.stop.alarm.at)
     due_at = clocks.uptime + _CHECK_INTERVAL
-    lock = evolve(state.lock, wanted=wanted, checked_at=clocks, due_at=due_at, kept_awake=kept_awake)
+    lock = evolve(state.lock, wanted=wanted, checked_at=clocks, due_at=due_at, kept_awake=kept_awake, lid=lid)
     state = evolve(state, lock=lock)
     if wanted not in LOCK_REASONS:
         state, actions = _enter(state, wanted).after(*actions)
     owes_sleep = lock.owed_since is not None
     # By day, neither logind nor the battery is read.
     if wanted in LOCK_REASONS or kept_awake or owes_sleep:
-        return _call(state, ReadPower(with_sessions=owes_sleep)).after(*actions)
+        with_sessions = owes_sleep or clocks.uptime >= lock.sessions_due_at
+        return _call(state, ReadPower(with_sessions)).after(*actions)
     return Step(state, actions)
+
+
+def _with_sessions(lock: SleepLock, power: PowerRead, clocks: Clocks) -> SleepLock:
+    """Return the state after a read. Plasma ignores the weak lock, and would ask for a password.
+
+    It heeds a lock for `idle`. Behind its locker, that does not keep the screen on.
+    """
+    if lock.call != ReadPower(with_sessions=True) or power.problem:
+        return lock
+    plasmas = [it for it in power.sessions if is_plasma(it, power.lid_takers)]
+    due_at = clocks.uptime if plasmas else clocks.uptime + _SESSIONS_INTERVAL
+    return evolve(lock, blocks_idle=any(it.locked for it in plasmas), sessions_due_at=due_at)
 
 
 def _call(state: AgentState, call: SleepCall) -> Step:
@@ -170,7 +193,7 @@ def _make_up(state: AgentState, power: PowerRead, clocks: Clocks) -> Step:
     """Suspend a host to which the agent owes a sleep, if it is time, and if that is up to the agent."""
     if not sleep.is_due(state.lock.owed_since, power.lid, clocks.now):
         return Step(state)
-    why = "it runs on battery" if power.lid is Lid.OPEN else "its lid is closed"
+    why = "its lid is closed" if power.lid.wants_sleep else "it runs on battery"
     if power.problem:
         return Step(state, (_stays_awake(why, power.problem),))
     if sleep.has_to_suspend(power.lid, power.sessions):

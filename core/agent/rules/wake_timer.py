@@ -8,6 +8,7 @@ from attrs import evolve
 from fivespot.core.agent.actions import Log, SetProblem, SetTimer
 from fivespot.core.agent.events import TimerAnswered
 from fivespot.core.agent.owner.waking import next_alarm
+from fivespot.core.agent.rules.host_stop import is_stopping
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.state import AgentState, Clocks, Step, WakeTimer
 from fivespot.core.protocol.duties import WAKE_UP
@@ -27,7 +28,8 @@ def plan(state: AgentState, clocks: Clocks) -> Step:
     timer = state.timer
     if state.settings.once or (timer is None and not _is_asked(state)):
         return Step(state)
-    at = next_alarm(node_with_keep(state, clocks), clocks.now)
+    added = state.stop.alarm.at if is_stopping(state) else None
+    at = next_alarm(node_with_keep(state, clocks), clocks.now, added)
     if timer is None:
         timer = WakeTimer(at=at)
     elif timer.in_flight or (_is_same(at, timer.at) and clocks.uptime < timer.retry_at):
@@ -66,7 +68,7 @@ def heartbeat_part(state: AgentState) -> Heartbeat:
 
 def _is_asked(state: AgentState) -> bool:
     node = state.node
-    return node is not None and node.wake_at is not None
+    return node is not None and node.wants_timer
 
 
 def _is_same(one: datetime | None, other: datetime | None) -> bool:

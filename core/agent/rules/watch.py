@@ -27,6 +27,8 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
         signs.add(Sign.PROGRAM)
     if why_blind(state) or hangs(state, clocks) or not state.scans.config.armed:
         signs.add(Sign.UNKNOWN)
+    if state.stop.announced_at is not None:
+        signs.add(Sign.UNKNOWN)  # no loan may begin on a host that is about to stop
     presence = state.watch.presence.after_check(clocks.uptime, signs)
     problems = tuple(_problems(state, triggers))
     actions: list[Action] = [SetProblem(*it) for it in problems if it not in before.problems]

@@ -5,6 +5,7 @@ from fivespot.core.api.common import Metadata
 from fivespot.core.api.machine_status import Manner
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.lending import is_lent, is_reclaimed
+from fivespot.core.decision.node.absent_host import is_absent
 from fivespot.core.decision.node.memory import asks_to_end_pods
 from fivespot.core.decision.observation import (
     CapiMachineView,
@@ -130,7 +131,7 @@ def joined_node(
 
 
 def needs_pods(machine: MachineView, node: NodeView) -> bool:
-    """Return whether the Node's pods matter: in a removal, a reclaim or a shortage, or if it is left over."""
+    """Return whether the Node's pods matter: unless it is lent, stays so, and its host works."""
     status, shutdown = machine.status, machine.status.shutdown
     reclaimed = is_reclaimed(machine, node)
     if reclaimed or (shutdown is not None and shutdown.manner is Manner.NOW):
@@ -139,5 +140,6 @@ def needs_pods(machine: MachineView, node: NodeView) -> bool:
     return (
         shutdown is not None
         or asks_to_end_pods(node)
+        or is_absent(node)
         or (status.last_node is not None and not is_lent(status))
     )

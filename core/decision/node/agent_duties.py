@@ -27,6 +27,12 @@ def is_asked(node: NodeView, now: datetime) -> bool:
     return until is not None and now < until
 
 
+def announces_stop(node: NodeView) -> bool:
+    """Whether the last word of the agent is that its host is about to sleep or shut down."""
+    beat = keys.HEARTBEAT.on(node)
+    return beat is not None and beat.host_stops
+
+
 def duties_on(spec: ScheduledMachineSpec, node: NodeView) -> tuple[Duty, ...]:
     """Return the triggers of the spec, and the duties that the Node asks for."""
     asked = (

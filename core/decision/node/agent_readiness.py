@@ -13,7 +13,13 @@ from fivespot.core.api.machine_status import Manner, Taint
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node import messages
-from fivespot.core.decision.node.agent_duties import duties_on, has_list, is_asked, watches_nothing
+from fivespot.core.decision.node.agent_duties import (
+    announces_stop,
+    duties_on,
+    has_list,
+    is_asked,
+    watches_nothing,
+)
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.instant import later
@@ -99,7 +105,7 @@ def _is_unwatched(context: ReconcileContext) -> bool:
         and spec.has_agent
         and context.keeps_host
         and node is not None
-        and watches_nothing(node)
+        and (watches_nothing(node) or announces_stop(node))
     )
 
 
@@ -135,6 +141,10 @@ def _by_heartbeat(
     if (until is not None and context.now >= until) or (not renewed and stored == reasons.AGENT_SILENT):
         text = messages.agent_silent(node.name, spec, lent=context.keeps_host)
         return Readiness(ConditionState("False", reasons.AGENT_SILENT, text))
+    if beat.host_stops:
+        return Readiness(
+            ConditionState("Unknown", reasons.AGENT_STARTING, messages.host_stops(node.name)), until
+        )
     if text := _outdated(node, spec, beat):
         problem = ConditionState("False", reasons.AGENT_OUTDATED, text)
         outdated = _after_start(context, before, starting, problem)

@@ -94,6 +94,8 @@ def drain_of(
     waited = tuple([pod for pod in leaving if node.reachable or not pod.deleting])
     # A grace of 0 would be a forced deletion.
     left = max(1, int((deadline - now).total_seconds())) if deadline is not None else None
+    if not node.reachable:
+        left = 1  # a grace period would begin when the owner wakes the host
     owners = {owner_of(pod) for pod in waited} if returning else set()
     here = tuple([entry for entry in returning if entry.owner in owners])
     waiting = {entry.owner for entry in here if now < entry.evicted_at}

@@ -79,6 +79,12 @@ def agent_starting(node: str, spec: ScheduledMachineSpec) -> str:
     return f"waiting for the node agent on Node {node} to confirm {fields}"
 
 
+def host_stops(node: str) -> str:
+    return (
+        f"the host of Node {node} has announced a suspend or a shutdown, and its agent has not reported since"
+    )
+
+
 def agent_not_seen(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
     return (
         f"no node agent has reported from Node {node}, so {_without_agent(spec, lent=lent)}: "
@@ -230,6 +236,8 @@ _WHY: Final = {
     Cause.RECLAIM: "its owner has reclaimed it",
     Cause.KILL_SWITCH: "an operator has used its kill switch",
     Cause.MEMORY: "they did not fit into the memory that its owner leaves",
+    Cause.HOST_STOPS: "its host goes to sleep, or shuts down",
+    Cause.HOST_SILENT: "its host does not answer, and they tolerate that no longer",
 }
 
 

@@ -49,9 +49,24 @@ class OwnerNeed(NamedTuple):
         return reasons.KEPT_BY_OWNER if self.keeping else reasons.WAITING_FOR_OWNER
 
 
-def not_before(kept_until: datetime | None, at: datetime | None) -> datetime | None:
-    """Return the time of an announced loan, put off until the owner's end."""
-    return at and max(at, kept_until or at)
+def loan_after_keep(
+    kept_until: datetime | None, at: datetime | None, *, is_active: bool, changes_at: datetime | None
+) -> datetime | None:
+    """Return the time of a loan that is announced for `at`, put off until the owner's end.
+
+    It is None unless the schedule is known to be active then: a provider announces only its next change.
+
+    Args:
+        kept_until: the end of `request --until`.
+        at: when the deciding step ends.
+        is_active: the schedule's answer.
+        changes_at: its next change.
+    """
+    if at is None or kept_until is None:
+        return at
+    at = max(at, kept_until)
+    is_offered = (changes_at is None or at < changes_at) if is_active else at == changes_at
+    return at if is_offered else None
 
 
 def need_of(machine: MachineView, host: HostReport, requested: Request | None, now: datetime) -> OwnerNeed:

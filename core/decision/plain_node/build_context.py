@@ -5,6 +5,7 @@ from datetime import datetime
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.lending import decided_by_override, is_lent, owner_waits
 from fivespot.core.decision.messages import PAUSED_ITSELF
+from fivespot.core.decision.node.absent_host import is_absent
 from fivespot.core.decision.node.memory import asks_to_end_pods
 from fivespot.core.decision.observation import MachineView, Nodes, NodeView, Observation
 from fivespot.core.decision.plain_node.closing import has_begun
@@ -36,10 +37,10 @@ def shows_loan(machine: MachineView, node: NodeView) -> bool:
 
 
 def needs_pods(machine: MachineView, node: NodeView) -> bool:
-    """Return whether the Node's pods matter: always, unless it is open, stays so, and has enough memory."""
+    """Return whether the Node's pods matter: always, unless it is open, stays so, and its host works."""
     closed = has_taint(node) or _is_back(machine, node)
     closing = closed or machine.status.shutdown is not None or owner_waits(machine, node)
-    return (closing or asks_to_end_pods(node)) and refusal(machine.metadata, node) is None
+    return (closing or asks_to_end_pods(node) or is_absent(node)) and refusal(machine.metadata, node) is None
 
 
 def is_idle(machine: MachineView, node: NodeView) -> bool:

@@ -6,7 +6,7 @@ With `spec.reclaim.awayFor`, only a living agent opens a Node. `_OWNER_WAITS` ha
 | ------------- | ----------------------------------------------------------------------------------- |
 | closed, asked | until the agent says "away": that begins the loan                                   |
 | about to open | again, unless the agent repeats that in time: the first answer may be a dead one's  |
-| open          | if we have not opened the Node, or if its agent keeps ignoring a trigger            |
+| open          | if we have not opened it, its host stops, or its agent keeps ignoring a trigger     |
 | being drained | until the agent says "away" anew: that cancels the drain                            |
 """
 
@@ -18,7 +18,13 @@ from typing import Final, NamedTuple
 from fivespot.core import names
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.knowledge import Unknown
-from fivespot.core.decision.node.agent_duties import ignored_triggers, is_asked, is_confirmed, is_overdue
+from fivespot.core.decision.node.agent_duties import (
+    announces_stop,
+    ignored_triggers,
+    is_asked,
+    is_confirmed,
+    is_overdue,
+)
 from fivespot.core.decision.node.lease import next_check_of
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
 from fivespot.core.decision.owner import messages
@@ -64,7 +70,9 @@ def _while_opening(it: _Seen) -> bool:
 
 
 def _while_open(it: _Seen) -> bool:
-    return names.LENT_SINCE not in it.node.annotations or _keeps_ignoring_trigger(it)
+    return (
+        names.LENT_SINCE not in it.node.annotations or announces_stop(it.node) or _keeps_ignoring_trigger(it)
+    )
 
 
 def _keeps_ignoring_trigger(it: _Seen) -> bool:

@@ -23,7 +23,7 @@ from fivespot.core.decision.node.drain import (
 )
 from fivespot.core.decision.node.drain_step import evictions, overdue_deletions
 from fivespot.core.decision.node.stop_work import back_off, first_seen, pod_deletions, stop_times
-from fivespot.core.decision.observation import NodeView, PodView
+from fivespot.core.decision.observation import CUT_GRACE, NodeView, PodView
 from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plan import ConditionState
@@ -85,10 +85,11 @@ def _closed_pods(context: PlainContext, node: NodeView) -> ClosedPods | None:
 def cut_short(context: PlainContext, node: NodeView) -> list[DeletePod]:
     """Return the deletions that shorten the grace periods on a Node that does not answer.
 
-    A kubelet counts a grace period from when it sees it. So it would begin when the owner wakes the host.
+    This helps if the woken kubelet lists its pods. If it replays its watch, it keeps the first period, so
+    these pods do not count as forced.
     """
-    waiting = [] if node.reachable else [pod for pod in _to_go(context) if pod.deleting and not pod.forced]
-    return [confirmed_deletion(pod) for pod in waiting]
+    waiting = [] if node.reachable else [pod for pod in _to_go(context) if pod.has_long_grace]
+    return [attrs.evolve(confirmed_deletion(pod), grace_seconds=CUT_GRACE) for pod in waiting]
 
 
 def next_ends(
@@ -115,7 +116,7 @@ def need_us(context: PlainContext, node: NodeView) -> bool:
     """Whether a pod would stay, or run longer than it may, if the machine were gone now."""
     hopeless = {entry.owner for entry in context.obs.returning if entry.times >= NEVER_GONE}
     return bool(cut_short(context, node)) or any(
-        not pod.deleting or (not pod.forced and context.removal_time < _deadline(context, pod))
+        not pod.deleting or (pod.has_long_grace and context.removal_time < _deadline(context, pod))
         for pod in unwanted(context)
         if owner_of(pod) not in hopeless
     )

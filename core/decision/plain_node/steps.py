@@ -12,7 +12,7 @@ from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.pods import marks_of_pods
 from fivespot.core.decision.plain_node.question import marks_for
-from fivespot.core.decision.plain_node.waking import wake_mark
+from fivespot.core.decision.plain_node.waking import recheck_mark, wake_mark
 from fivespot.core.decision.reclaim.hold_copy import copy_for_host
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.instant import format_instant
@@ -157,6 +157,7 @@ def _change(
         **of_owner,
         **(marks_of_pods(context, node) if closed_after else {}),
         names.WAKE_AT: wake_mark(context, node, waits=waits),
+        names.RECHECK_AT: recheck_mark(context),
         names.CLAIMED_BY: context.mark,
         names.LENT_SINCE: since,
         names.CORDONED_BY: context.mark if marked else None,

@@ -1,13 +1,14 @@
-"""`spec.reclaim.wakeUp`: an annotation tells the agent from when its Node is wanted (ADR/0066)."""
+"""`spec.reclaim.wakeUp`: two annotations tell the agent when to wake its host (ADR/0066)."""
 
 from datetime import datetime
 
+from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.lease import renewal_of
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.owner.ends import Ends
 from fivespot.core.decision.want.target import Facts, offer_of
-from fivespot.core.decision.want.verdict import announced_start
+from fivespot.core.decision.want.verdict import announced_end, announced_start
 from fivespot.core.instant import format_instant, later
 from fivespot.core.names import WAKE_AT
 from fivespot.core.protocol import keys
@@ -15,20 +16,39 @@ from fivespot.core.protocol.marks import LEASE
 
 
 def wake_mark(context: ReconcileContext, node: NodeView, *, waits: bool) -> str | None:
-    """Return the value of `wake-at`; None if no loan is announced.
+    """Return the value of `wake-at`; None if only a person or a provider knows when a loan can begin.
 
     A time in the past stays as it is, unless the Node `waits`: after this patch, it is closed and asked.
     """
-    spec, now = context.machine.spec, context.now
-    if spec is None or spec.reclaim is None or not spec.reclaim.wake_up:
+    if not _wakes_up(context):
         return None
-    if (start := _earliest_loan(context)) is None:
+    now = context.now
+    if (start := _earliest_loan(context, announced_start(context.verdict, context.status))) is None:
         return None
     if start <= now and (present := keys.WAKE_AT.on(node)) is not None and present <= now:
         renewal = wake_renewal(context, node) if waits else None
         if renewal is None or now < renewal:
             return node.annotations[WAKE_AT]
     return format_instant(start.replace(microsecond=0))
+
+
+def recheck_mark(context: ReconcileContext) -> str | None:
+    """Return the value of `recheck-at`. A provider announces only its next change, and nothing after it."""
+    if not _wakes_up(context):
+        return None
+    opens = announced_start(context.verdict, context.status)
+    closes = announced_end(context.verdict, context.status)
+    if (earliest := _earliest_loan(context, opens or closes)) is None:
+        return None
+    offer = offer_of(context.facts)
+    is_overridden = offer.up and offer.decider is Decider.OVERRIDE
+    if not (is_overridden or context.facts.schedule.active):
+        is_put_off = opens is not None and max(opens, context.now) < earliest
+        return format_instant(earliest.replace(microsecond=0)) if is_put_off else None
+    end = offer.until if is_overridden else closes
+    if end is None or end <= context.now:
+        return None
+    return format_instant(max(earliest, end).replace(microsecond=0))
 
 
 def wake_renewal(context: ReconcileContext, node: NodeView) -> datetime | None:
@@ -39,10 +59,15 @@ def wake_renewal(context: ReconcileContext, node: NodeView) -> datetime | None:
     return renewal_of(later(present, LEASE))
 
 
-def _earliest_loan(context: ReconcileContext) -> datetime | None:
-    """Return when a loan can begin if the owner is away; None if only a person or a provider knows."""
+def _wakes_up(context: ReconcileContext) -> bool:
+    spec = context.machine.spec
+    return spec is not None and spec.reclaim is not None and bool(spec.reclaim.wake_up)
+
+
+def _earliest_loan(context: ReconcileContext, opens: datetime | None) -> datetime | None:
+    """Return when a loan can begin if the owner is away; None if unknown. The next window `opens` then."""
     facts, now = context.facts, context.now
-    opens, hold = announced_start(context.verdict, context.status), facts.need.reclaim
+    hold = facts.need.reclaim
     waits = (
         *_waits_of_offer(facts, opens),
         now if hold is None else _end_of_hold(hold.ends, opens, now),
@@ -57,7 +82,6 @@ def _waits_of_offer(facts: Facts, opens: datetime | None) -> tuple[datetime | No
     if offer.up:
         return ()
     schedule = () if facts.schedule.active else (opens,)
-    # A provider announces only its next change. So an override may end outside a window.
     return schedule if offer.decider is facts.schedule.decider else (*schedule, offer.until)
 
 

@@ -7,7 +7,7 @@ from fivespot.core import names
 from fivespot.core.agent.config.config_map import text_in
 from fivespot.core.api.codec import decode_metadata
 from fivespot.core.api.common import NO_TEXTS
-from fivespot.core.decision.observation import AgentConfigView, FoundTaint, NodeView, PodView
+from fivespot.core.decision.observation import CUT_GRACE, AgentConfigView, FoundTaint, NodeView, PodView
 from fivespot.core.decision.reading.fields import condition_in, condition_status, entries, part, text_of
 from fivespot.core.decision.reading.managed_fields import is_placed, requested_at
 from fivespot.core.distributions import CONTROL_PLANE_LABELS
@@ -99,6 +99,8 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         placed=placed,
         daemon=owner is not None and owner.kind == "DaemonSet",
         forced=deletion_grace in (0, 1),
+        shortened=deletion_grace == CUT_GRACE,
+        unreachable_seconds=_unreachable_seconds(part(document, "spec")),
         kept_by_finalizer=deletion_grace == 0 and bool(metadata.finalizers),
         skips_drain=drain == "skip",
         may_complete=drain.replace("-", "", 1) == "waitcompleted",
@@ -110,3 +112,14 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         grace_seconds=grace if isinstance(grace, int) else _DEFAULT_GRACE,
         claims=tuple([claim for claim in claims if claim]),
     )
+
+
+def _unreachable_seconds(spec: Mapping[str, Any]) -> int | None:
+    """Return the time of the first toleration that matches, as Kubernetes' taint eviction takes it."""
+    for entry in entries(spec, "tolerations"):
+        has_key = text_of(entry, "key") in {"", names.UNREACHABLE}
+        has_value = text_of(entry, "operator") == "Exists" or not text_of(entry, "value")
+        if has_key and has_value and text_of(entry, "effect") in {"", "NoExecute"}:
+            seconds = entry.get("tolerationSeconds")
+            return seconds if isinstance(seconds, int) else None
+    return 0

@@ -14,7 +14,7 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.node.agent_readiness import agent_readiness
 from fivespot.core.decision.observation import Failure, StepKind
-from fivespot.core.decision.owner.need import not_before
+from fivespot.core.decision.owner.need import loan_after_keep
 from fivespot.core.decision.phase import Phase, Presence, phase_of
 from fivespot.core.decision.plan import ConditionState, Findings, Plan
 from fivespot.core.decision.status.conditions import Sources, conditions_of
@@ -178,7 +178,12 @@ def _next_changes(context: ReconcileContext) -> tuple[datetime | None, datetime 
         closes = verdict.next_transition if verdict.active else None
     # If a stronger rule decides, the provider's next change moves nothing.
     change = (closes if target.up else opens) if target.decider is context.schedule.decider else target.until
-    return change if target.up else not_before(context.facts.need.host.kept_until, change), opens, closes
+    if not target.up:
+        kept_until = context.facts.need.host.kept_until
+        change = loan_after_keep(
+            kept_until, change, is_active=context.schedule.active, changes_at=opens or closes
+        )
+    return change, opens, closes
 
 
 def _throttled_until(context: ReconcileContext, status: ScheduledMachineStatus) -> datetime | None:

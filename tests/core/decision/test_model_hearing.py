@@ -152,9 +152,10 @@ def test_no_cause_hides_a_keep(start):
     assert life.view.status.kept_until == life.kept_until
 
 
-def test_keep_puts_off_the_announced_window():
+def test_keep_beyond_the_next_start_announces_no_loan():
     life = lived(OWNER["before its window"], happens(owner.owner_keeps))
-    assert life.view.status.next_transition == life.kept_until
+    assert life.view.status.next_activation < life.kept_until
+    assert life.view.status.next_transition is None
 
 
 def test_keep_does_not_shorten_a_hold():

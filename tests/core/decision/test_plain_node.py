@@ -295,9 +295,9 @@ def test_killed_pod_stays_until_its_kubelet_confirms() -> None:
 
 def test_grace_period_is_cut_only_when_the_desk_falls_asleep() -> None:
     told = at("evicted")
-    assert not told.life.fake.pods[0].forced
+    assert told.life.fake.pods[0].has_long_grace
     happens(moves.lose_node)(told)
-    assert (told.life.fake.pods[0].forced, told.life.lent) == (True, False)
+    assert (told.life.fake.pods[0].shortened, told.life.lent) == (True, False)
 
 
 def test_budget_protects_a_pod_on_a_sleeping_desk() -> None:

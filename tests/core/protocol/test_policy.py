@@ -31,6 +31,7 @@ OF_CLOSING = {
     names.WANTED_UNTIL,
     names.HAS_PODS,
     names.WAKE_AT,
+    names.RECHECK_AT,
     names.ON_LOAD,
 }
 """Open in a patch that closes the Node: a controller that has lost its other permissions sends them there."""

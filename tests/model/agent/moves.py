@@ -7,14 +7,16 @@ from typing import Final, TypeAlias
 
 import attrs
 
+from fivespot.core.names import WAKE_AT
 from tests.model import moves
 from tests.model.agent.scene import Scene
+from tests.model.laws import LawBroken
 from tests.model.plain_node import moves as desk
 from tests.model.plain_node.owner import PROGRAM
 from tests.support.agent_host import commands
 from tests.support.agent_host.host import Host
-from tests.support.agent_host.network import Link
-from tests.support.agent_host.truth import CHECK_INTERVAL, Blindness
+from tests.support.agent_host.network import Link, mark_on
+from tests.support.agent_host.truth import CHECK_INTERVAL, Blindness, loan_on
 
 Move: TypeAlias = Callable[[Scene], bool]
 
@@ -164,6 +166,25 @@ def host_sleeps(scene: Scene) -> bool:
     _suspend(scene, 600)
     if was_ready:
         desk.host_wakes(scene.life)
+    return True
+
+
+def host_is_suspended(scene: Scene) -> bool:
+    """Suspend the host as logind does: it announces that, and waits for the delay lock."""
+    host = scene.host
+    facts = scene.facts
+    is_heard = host.is_healthy and facts.is_tended and not facts.is_paused and bool(loan_on(host.seen))
+    has_timer = host.is_healthy and bool(mark_on(host.seen, WAKE_AT))
+    host.announce_sleep()
+    while host.delay_lock:
+        scene.reconcile()
+        scene.wait(1)
+    if is_heard and scene.facts.has_stoppable_pods:
+        raise LawBroken("the host sleeps, and its pods have not been ended")
+    if has_timer and (host.timer is None or host.timer <= host.clocks.now):
+        raise LawBroken("the host sleeps without a timer")
+    host_sleeps(scene)
+    host.announce_wake()
     return True
 
 

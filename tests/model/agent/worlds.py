@@ -101,6 +101,16 @@ WORLDS = {
             *(moves.host_sleeps_briefly, moves.agent_restarts, moves.short_program_runs, _ACTIVE),
         ),
     ),
+    "orderly suspends": World(
+        {
+            "lent": LENT,
+            "draining": DRAINING,
+            "waiting": WAITING,
+            "lent, without awayFor": WITHOUT_AWAY_FOR.then(_ACTIVE, _POD),
+            "a Machine": MACHINE,
+        },
+        (moves.host_is_suspended, moves.toggle_network, moves.toggle_controller, KEEP),
+    ),
     "a Machine in a drain": World(
         {"draining": MACHINE.then(_BUDGET, _INACTIVE)}, (REQUEST, moves.toggle_controller, moves.hours_pass)
     ),

@@ -215,7 +215,9 @@ def not_arrived(life: "Life") -> str | None:
         return "without its taint"
     if wanted == "Active":
         return None if states.is_open(node) and names.LENT in node.labels else "it is not open"
-    if not states.is_closed(node) or any(node.reachable or not pod.forced for pod in unwanted(life)):
+    if not states.is_closed(node) or any(
+        node.reachable or not (pod.forced or pod.shortened) for pod in unwanted(life)
+    ):
         return "it is not closed and empty"
     promises = node.labels.keys() & {names.LENT, names.LEAVES_AT, names.HOURS_LEFT, *names.STAYS}
     return f"it still has {promises}" if promises or _has_taint(life, names.LEAVING_TAINT) else None

@@ -53,7 +53,7 @@ def no_loan_ends_with_time_left_for_a_sleeping_pod(life: "Life", action: act.Act
     """A grace period begins only when the owner wakes the desk."""
     if not states.ends_loan(action) or life.fake.node.reachable:
         return False
-    return not all(pod.forced for pod in unwanted(life))
+    return not all(pod.forced or pod.shortened for pod in unwanted(life))
 
 
 def each_pod_on_a_closed_node_has_its_own_time(life: "Life", action: act.Action) -> bool:
@@ -65,7 +65,9 @@ def each_pod_on_a_closed_node_has_its_own_time(life: "Life", action: act.Action)
 def a_deleted_machine_ends_the_pods_first(life: "Life", action: act.Action) -> bool:
     if not isinstance(action, act.RemoveFinalizer) or life.cache or not states.may_touch(life.fake.node):
         return False
-    return any(not pod.deleting or (not pod.forced and _has_time_left(life, pod)) for pod in unwanted(life))
+    return any(
+        not pod.deleting or (pod.has_long_grace and _has_time_left(life, pod)) for pod in unwanted(life)
+    )
 
 
 def only_force_ends_a_pod_that_skips_drains(life: "Life", action: act.Action) -> bool:
@@ -73,13 +75,15 @@ def only_force_ends_a_pod_that_skips_drains(life: "Life", action: act.Action) ->
     pod = states.ended_by(life.fake.pods, action)
     if life.cache or pod is None or not pod.skips_drain:
         return False
-    forced = action.why.cause in (act.Cause.RECLAIM, act.Cause.KILL_SWITCH)
+    forced = action.why.cause in (act.Cause.RECLAIM, act.Cause.KILL_SWITCH, act.Cause.HOST_STOPS)
     return not (forced if life.lent else life.host_is_killed)
 
 
 def no_pod_of_a_wanted_and_lent_node_is_ended(life: "Life", action: act.Action) -> bool:
     """With `awayFor`, a drain goes on until the agent has answered anew."""
     if not isinstance(action, act.EvictPod | act.DeletePod) or life.cache or not life.lent:
+        return False
+    if states.host_stops(life.fake.node):
         return False
     spot, asked = life.view.status.spot_schedule, states.is_asked_back(life.fake.node)
     if "away" in life.edits and not owner_laws.has_answered_anew(life):
@@ -93,7 +97,7 @@ def no_pod_of_a_wanted_and_lent_node_is_ended(life: "Life", action: act.Action) 
 def a_sleeping_desk_has_no_long_grace_period(life: "Life") -> bool:
     if life.fake.node.reachable or life.wanted == "Active" or life.paused:
         return False
-    return any(pod.deleting and not pod.forced for pod in unwanted(life))
+    return any(pod.has_long_grace for pod in unwanted(life))
 
 
 def pods_on_a_closed_node_are_reported(life: "Life") -> bool:

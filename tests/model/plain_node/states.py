@@ -97,3 +97,8 @@ def opens(node: NodeView | None, action: act.Action) -> bool:
     """Whether an action removes our taint."""
     taints = getattr(action, "taints", None)
     return taints is not None and node is not None and CLOSED in node.taints and CLOSED not in taints
+
+
+def host_stops(node: NodeView | None) -> bool:
+    """Whether the agent has announced a suspend or a shutdown. This holds for both ways."""
+    return node is not None and "host-stops" in node.annotations.get(names.AGENT_HEARTBEAT, "").split()

@@ -39,7 +39,7 @@ class Host(Truth):
     cluster: Cluster
     agent: AgentState | None = None
     on_the_wire: actions.NodeCall | Response | None = None
-    local_calls: tuple[actions.SleepCall | actions.SetTimer, ...] = ()
+    local_calls: tuple[actions.SleepCall | actions.SetTimer | actions.SetDelayLock, ...] = ()
     early_answers: int = 0
     _arrives_at: float = math.inf
     _tick_at: float = math.inf
@@ -92,7 +92,7 @@ class Host(Truth):
     def stop_agent(self) -> None:
         """End the process. Its lock ends with it, and its timer stays."""
         self.agent = self.on_the_wire = self.seen = None
-        self.lock = self.has_asked_by_hand = False
+        self.lock = self.delay_lock = self.has_asked_by_hand = False
         self._is_scanning = self._is_counted = self._is_reported = False
         self.local_calls = self._watched = ()
         self._arrives_at = self._tick_at = math.inf
@@ -133,6 +133,14 @@ class Host(Truth):
             self.note_doubt()
             self.note_request()
             self.send(events.Unlocked(UNLOCK))
+
+    def announce_sleep(self) -> None:
+        self.stop_announced_at = self.uptime
+        self.send(events.StopAnnounced(is_sleep=True))
+
+    def announce_wake(self) -> None:
+        self.stop_announced_at = math.inf
+        self.send(events.StopEnded())
 
     def lose_events(self) -> None:
         if Blindness.HUNG_WATCHER not in self.blind:
@@ -199,7 +207,7 @@ class Host(Truth):
     def _enqueue(self, action: actions.Action) -> None:
         if isinstance(action, actions.NodeCall):
             self._begin_call(action)
-        elif isinstance(action, actions.SleepCall | actions.SetTimer):
+        elif isinstance(action, actions.SleepCall | actions.SetTimer | actions.SetDelayLock):
             self.local_calls += (action,)
         elif isinstance(action, actions.BeginScan):
             self._is_scanning = True
@@ -266,5 +274,9 @@ class Host(Truth):
             case actions.SetTimer():
                 self.timer = call.at
                 self._decide(events.TimerAnswered())
+            case actions.SetDelayLock():
+                problem = self._problem(Blindness.NO_LOGIND) if call.held else ""
+                self.delay_lock = call.held and not problem
+                self._decide(events.DelayLockAnswered(problem))
             case actions.Suspend():
                 raise AssertionError("the agent suspends a host that has neither lid nor battery")

@@ -95,6 +95,10 @@ def a_kept_desk_has_no_lock(host: Host, facts: Facts) -> bool:
     return host.lock and _is_settled(host) and _is_kept(host, facts)
 
 
+def no_suspend_waits_for_five_seconds(host: Host, _facts: Facts) -> bool:
+    return host.delay_lock and _is_settled(host) and host.uptime >= host.stop_announced_at + 5
+
+
 def _sleeps_without_a_cause(host: Host, facts: Facts) -> bool:
     is_owners = host.is_kept or mark_on(facts.node, names.RECLAIM_REQUESTED)
     works = host.is_healthy and not host.logind_is_slow and facts.is_tended and not facts.is_paused
@@ -144,6 +148,7 @@ ALWAYS: Final = (
     a_desk_that_is_not_kept_has_its_timer,
     no_lock_outlasts_its_lease,
     a_kept_desk_has_no_lock,
+    no_suspend_waits_for_five_seconds,
     no_heartbeat_says_away_too_early,
     only_a_watched_absence_counts,
 )

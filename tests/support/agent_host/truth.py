@@ -46,6 +46,7 @@ class Truth:
         latency: seconds for a call to reach the API server, and again for its response.
         clock_error: how far the wall clock is ahead.
         lock, timer: whether logind has the sleep lock, and the time of systemd's timer.
+        delay_lock, stop_announced_at: whether logind has the delay lock, and since when it waits for its end.
         seen: the Node in the last response to this agent; None before the first.
         listed: the last list that an agent has received.
         lease, renewed_at: the last `awake-until` and `wake-at` that an agent has received, and since when.
@@ -71,6 +72,8 @@ class Truth:
     clock_error: timedelta = timedelta()
     lock: bool = False
     timer: datetime | None = None
+    delay_lock: bool = False
+    stop_announced_at: float = math.inf
 
     seen: Object | None = None
     listed: str = ""

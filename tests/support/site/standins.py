@@ -70,6 +70,7 @@ class Others:
         self._timers: set[asyncio.TimerHandle] = set()
         self._booting: set[str] = set()
         self._deferred: set[Key] = set()
+        self._first_grace: dict[str, float] = {}
 
     def close(self) -> None:
         """Cancel all planned steps."""
@@ -246,7 +247,7 @@ class Others:
     # Kubelets
 
     def wake(self, node: str) -> None:
-        """Let a kubelet work again. The grace periods of its deleted pods begin now."""
+        """Let a kubelet work again. It replays its watch, so each pod's first grace period begins now."""
         self.asleep.discard(node)
         self.confirm_again(node)
 
@@ -258,7 +259,7 @@ class Others:
                     self._stop_pod(key, pod)
 
     def _stop_pod(self, key: Key, pod: Object) -> None:
-        grace = _grace(pod)
+        grace = self._first_grace.setdefault(_uid(pod), _grace(pod))
         self._later(grace if key[1] in self.slow_pods else min(ENDS, grace), self._end_pod, key, _uid(pod))
 
     def _end_pod(self, key: Key, uid: str) -> None:
@@ -279,7 +280,7 @@ def _going(item: Object) -> bool:
 
 
 def _grace(pod: Object) -> float:
-    """Return the seconds that a deleted pod has for its end. A second deletion may shorten them."""
+    """Return the seconds that a deleted pod has for its end. A second deletion may lower the field."""
     return float(pod["metadata"].get("deletionGracePeriodSeconds") or 0) if _going(pod) else math.inf
 
 

@@ -56,7 +56,8 @@ spec:
     expression: >-
       ['5spot.finos.org/reclaim-hold', '5spot.finos.org/wanted-until', '5spot.finos.org/applied-taints', '5spot.finos.org/claimed-by',
         '5spot.finos.org/lent-since', '5spot.finos.org/cordoned-by', '5spot.finos.org/away-for', '5spot.finos.org/has-pods',
-        '5spot.finos.org/wake-at', '5spot.finos.org/on-load']
+        '5spot.finos.org/wake-at', '5spot.finos.org/on-load',
+        '5spot.finos.org/recheck-at']
   - name: labelsOfController
     expression: >-
       ['5spot.finos.org/awake-until', '5spot.finos.org/hours-left', '5spot.finos.org/leaves-at', '5spot.finos.org/reclaim-agent',
@@ -66,7 +67,8 @@ spec:
   - name: keysOfClosing
     expression: >-
       ['5spot.finos.org/claimed-by', '5spot.finos.org/lent-since', '5spot.finos.org/cordoned-by', '5spot.finos.org/away-for',
-        '5spot.finos.org/has-pods', '5spot.finos.org/wanted-until', '5spot.finos.org/wake-at', '5spot.finos.org/on-load']
+        '5spot.finos.org/has-pods', '5spot.finos.org/wanted-until', '5spot.finos.org/wake-at', '5spot.finos.org/on-load',
+        '5spot.finos.org/recheck-at']
   # A site may have these among the labels of its kubelets, and a distribution may set those again with the kubelet's credentials.
   - name: keysOfKubelet
     expression: "['5spot.finos.org/reclaim-agent', 'node.5spot.finos.org/lent']"

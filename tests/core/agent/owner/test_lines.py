@@ -41,6 +41,7 @@ STATUS = {
     "no program has matched": (loan(CLOSED, match=Match(reason="x", at=NOW, uptime=0, uid="")), *AT_REST),
     "closed without consent": (loan(attrs.evolve(CLOSED, managed=False)), *AT_REST),
     "a timer": (loan(CLOSED, alarm=NOW, sleep=Sleep.AWAITS_LOAN), *AT_REST, "about to begin", "wakes itself"),
+    "a timer to ask": (loan(CLOSED, alarm=NOW, expects_loan=False), *AT_REST, "to ask when it is wanted"),
     "no timer": (loan(attrs.evolve(CLOSED, wake_at=NOW), alarm_problem="why"), *AT_REST, "next loan: why"),
     "a timer that is not needed": (loan(CLOSED, alarm_problem="why"), *AT_REST),
     "offline": (

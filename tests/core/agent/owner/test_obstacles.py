@@ -99,6 +99,10 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
             late | {"sessions": [DESKTOP, GREETER]},
             ["wakeUp", "only after 15"],
         ),
+        ("autosuspend", {"has_deaf_autosuspend": True}, ["class = ExternalCommand"]),
+        ("autosuspend without a lock", {"has_deaf_autosuspend": True, "gnome": {}} | node(wake_at=None), []),
+        ("NetworkManager", {"lacks_network_hook": True}, ["install` again"]),
+        ("a timer only to ask", node(wake_at=None, recheck_at=NOW), []),
         ("no alarm clock", {"has_alarm_clock": False}, ["no alarm clock"]),
         ("no timer", {"has_timer": False}, ["systemd has no timer"]),
     ):

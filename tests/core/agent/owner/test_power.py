@@ -45,7 +45,10 @@ def test_closed_lid_follows_the_rules_of_logind(subtests: pytest.Subtests) -> No
         ("Plasma", {}, plasma, Lid.CLOSED_FOR_DESKTOP),
         ("known by its session", {}, (["power manager"], ["KDE"]), Lid.CLOSED_FOR_DESKTOP),
         ("Xfce leaves it to logind", {}, ([], ["xfce"]), Lid.CLOSED),
-        ("second screen", {"Docked": True}, plasma, Lid.OPEN),
+        ("second screen", {"Docked": True}, plasma, Lid.DOCKED),
+        ("an account that begins like MATE", {}, (["materials"], ["gnome"]), Lid.OPEN),
+        ("an account that is called so", {}, (["mate"], ["gnome"]), Lid.OPEN),
+        ("MATE", {}, (["owner"], ["mate"]), Lid.CLOSED_FOR_DESKTOP),
         ("dock that sleeps", {"Docked": True, "HandleLidSwitchDocked": "suspend"}, gnome, Lid.CLOSED),
         ("laptop as a server", {"HandleLidSwitch": "ignore"}, plasma, Lid.OPEN),
         ("the lid only locks", {"HandleLidSwitch": "lock"}, gnome, Lid.OPEN),
@@ -54,3 +57,8 @@ def test_closed_lid_follows_the_rules_of_logind(subtests: pytest.Subtests) -> No
     ):
         with subtests.test(name):
             assert lid_of(stock | properties, *programs) is lid
+
+
+def test_dark_monitor_is_a_dock() -> None:
+    stock = dict.fromkeys(LID_PROPERTIES) | {"HandleLidSwitch": "suspend"}
+    assert lid_of(stock, ["PowerDevil"], [], has_monitor=True) is Lid.DOCKED

@@ -7,7 +7,7 @@ import pytest
 
 from fivespot.core.agent.owner.power import Lid
 from fivespot.core.agent.owner.sleep import Sleep, has_to_suspend, sleep_asked_by
-from fivespot.core.agent.owner.waking import next_alarm
+from fivespot.core.agent.owner.waking import SuspendAlarm, alarm_at_suspend, next_alarm, was_woken
 from fivespot.core.api.duration import Duration
 from tests.core.agent.owner.test_presence import ASKED, CLOSED, DESKTOP, NOW
 
@@ -57,3 +57,46 @@ def test_only_a_local_desktop_is_owed_a_suspend() -> None:
         False,
         False,
     ]
+
+
+def test_timer_has_the_next_time_that_the_node_names(subtests: pytest.Subtests) -> None:
+    def at(minutes: int):
+        return NOW + minutes * MINUTE
+
+    for name, marks, minutes in (
+        ("in a window", {"wake_at": at(-60), "recheck_at": at(600)}, 600),
+        ("held until the next window", {"wake_at": None, "recheck_at": at(600)}, 600),
+        ("perhaps no loan", {"wake_at": at(600), "recheck_at": at(600)}, 600),
+        ("a mark from before a rollback", {"wake_at": at(600), "recheck_at": at(-600)}, 593),
+        ("kept in a window", {"wake_at": at(60), "kept_until": at(60), "recheck_at": at(600)}, 60),
+        ("kept, unknown to the controller", {"wake_at": at(60), "kept_until": at(900)}, 900),
+        ("kept until before the window", {"wake_at": at(600), "kept_until": at(60)}, 593),
+    ):
+        with subtests.test(name):
+            assert next_alarm(attrs.evolve(WANTED, **marks), NOW) == at(minutes)
+
+
+def test_suspend_adds_an_alarm_only_if_one_is_missing(subtests: pytest.Subtests) -> None:
+    week = 7 * 24 * 60 * MINUTE
+    for name, marks, before, minutes in (
+        ("a window without an end", {}, None, 15),
+        ("again in it", {}, NOW + MINUTE, 720),
+        ("its last minutes", {"recheck_at": NOW + 15 * MINUTE}, None, None),
+        ("before a window", {"wake_at": NOW + 60 * MINUTE}, None, None),
+        ("kept", {"kept_until": NOW + MINUTE}, None, None),
+        ("its end has passed unseen", {"wake_at": NOW - 2 * MINUTE, "recheck_at": NOW - MINUTE}, None, 720),
+        ("no controller for a week", {"wake_at": NOW - week - MINUTE}, None, None),
+        ("lent for a week", {"wake_at": NOW - week - MINUTE, "awake_until": NOW}, None, 15),
+        ("no wakeUp", {"wake_at": None, "awake_until": NOW}, None, None),
+    ):
+        with subtests.test(name):
+            alarm = alarm_at_suspend(
+                attrs.evolve(WANTED, **marks), NOW, SuspendAlarm(None, before), on_battery=False
+            )
+            assert alarm.at == (minutes and NOW + minutes * MINUTE)
+
+
+def test_wake_is_the_timers_only_just_after_an_alarm() -> None:
+    added = NOW + 15 * MINUTE
+    found = [was_woken(WANTED, NOW, added + it * MINUTE, added) for it in (-0.1, 0, 0.9, 1)]
+    assert found == [False, True, True, False]

@@ -1,0 +1,56 @@
+"""Holds the lock that delays a suspend and a shutdown, and sends logind's signals about them."""
+
+import threading
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import suppress
+from typing import TYPE_CHECKING
+
+from fivespot.core.agent.actions import SetDelayLock
+from fivespot.core.agent.events import DelayLockAnswered, Event, StopAnnounced, StopEnded, StopSignalsLost
+from fivespot.core.agent.owner.power import is_on_battery
+from fivespot.core.errors import FivespotError
+
+if TYPE_CHECKING:
+    from fivespot.adapters.node.sleep import Inhibitor, StopSignal
+
+
+class DelayLock:
+    """Has the descriptor of the lock. `send` takes the signals, and `supplies` reads the power supplies."""
+
+    def __init__(
+        self, send: Callable[[Event], object], supplies: Callable[[], Iterable[Mapping[str, str]]]
+    ) -> None:
+        self._send = send
+        self._supplies = supplies
+        self._lock: Inhibitor | None = None
+        self._is_following = False
+
+    def perform(self, call: SetDelayLock) -> DelayLockAnswered:
+        """Take or end the lock. It is taken only when no signal can be missed."""
+        if self._lock is not None:
+            self._lock.close()
+            self._lock = None
+        if not call.held:
+            return DelayLockAnswered()
+        from fivespot.adapters.node import sleep  # noqa: PLC0415 - saves memory
+
+        try:
+            if not self._is_following:
+                signals = sleep.stop_signals()
+                self._is_following = True
+                threading.Thread(target=self._follow, args=(signals,), name="stops", daemon=True).start()
+            self._lock = sleep.delay_stops()
+        except FivespotError as error:
+            return DelayLockAnswered(str(error))
+        return DelayLockAnswered()
+
+    def _follow(self, signals: Iterator["StopSignal"]) -> None:
+        with suppress(FivespotError):
+            for signal in signals:
+                if signal.begins:
+                    on_battery = is_on_battery(self._supplies())
+                    self._send(StopAnnounced(is_sleep=signal.is_sleep, on_battery=on_battery))
+                else:
+                    self._send(StopEnded())
+        self._is_following = False
+        self._send(StopSignalsLost())

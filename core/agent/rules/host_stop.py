@@ -1,0 +1,107 @@
+"""Before an orderly suspend or shutdown, the pods end and the timer is set (ADR/0070).
+
+A delay lock makes logind wait for that. The heartbeat tells the controller.
+"""
+
+from typing import Final
+
+from attrs import evolve
+
+from fivespot.core.agent.actions import Log, ScheduleTick, SetDelayLock
+from fivespot.core.agent.events import DelayLockAnswered, StopAnnounced, StopEnded, StopSignalsLost
+from fivespot.core.agent.owner.waking import SuspendAlarm, alarm_at_suspend
+from fivespot.core.agent.rules.keeps import node_with_keep
+from fivespot.core.agent.rules.watch import restart_absence
+from fivespot.core.agent.state import AgentState, Clocks, Step, with_urgent_sync
+from fivespot.core.protocol.pods import ClosedPods
+
+_RETRY: Final = 60.0
+"""Seconds after a refused lock, or a lost connection."""
+_STOP_TIMEOUT: Final = 120.0
+"""Seconds after the delay. If the agent still runs then, it has missed the end of the stop."""
+
+
+def on_stop_announced(state: AgentState, event: StopAnnounced, clocks: Clocks) -> Step:
+    """Begin the stop. A loan must not begin meanwhile, so the absence ends."""
+    if state.stop.announced_at is not None:
+        return Step(state)
+    alarm = SuspendAlarm(None, state.stop.alarm.window_end)
+    if event.is_sleep:
+        alarm = alarm_at_suspend(
+            node_with_keep(state, clocks), clocks.now, alarm, on_battery=event.on_battery
+        )
+    state = evolve(restart_absence(state), stop=evolve(state.stop, announced_at=clocks, alarm=alarm))
+    log = Log("info", f"the host is about to {'sleep' if event.is_sleep else 'shut down'}")
+    return Step(with_urgent_sync(state), (log,))
+
+
+def on_stop_ended(state: AgentState, _event: StopEnded, _clocks: Clocks) -> Step:
+    """End the stop. logind has refused each new lock until now."""
+    return Step(evolve(state, stop=evolve(state.stop, announced_at=None, retry_at=0.0)))
+
+
+def on_signals_lost(state: AgentState, _event: StopSignalsLost, clocks: Clocks) -> Step:
+    """Give up the lock for a while. Without the signals, it would only make the owner wait."""
+    return Step(evolve(state, stop=evolve(state.stop, retry_at=clocks.uptime + _RETRY)))
+
+
+def on_lock_answered(state: AgentState, event: DelayLockAnswered, clocks: Clocks) -> Step:
+    """Record the answer. A refusal is no fault of the agent: a server may have no logind."""
+    stop = evolve(state.stop, in_flight=False, problem=event.problem)
+    if not event.problem:
+        return Step(evolve(state, stop=stop))
+    log = Log("warning", f"a suspend or a shutdown will not wait for the pods: {event.problem}")
+    stop = evolve(stop, has_lock=False, retry_at=clocks.uptime + _RETRY)
+    return Step(evolve(state, stop=stop), () if event.problem == state.stop.problem else (log,))
+
+
+def plan(state: AgentState, clocks: Clocks) -> Step:
+    """Hold the lock while a stop would need the agent. After the signal, end it as soon as possible."""
+    stop = state.stop
+    if stop.in_flight or state.settings.once:
+        return Step(state)
+    if stop.announced_at is None:
+        is_needed = _is_lent(state) or (state.node is not None and state.node.wants_timer)
+        held = is_needed and clocks.uptime >= stop.retry_at
+        return Step(state) if held == stop.has_lock else _set_lock(state, held=held)
+    time_left = stop.announced_at.awake + state.settings.stop_delay - clocks.awake
+    if not stop.has_lock:
+        return on_stop_ended(state, StopEnded(), clocks) if time_left < -_STOP_TIMEOUT else Step(state)
+    if time_left > 0 and (_awaits_pods(state, stop.announced_at) or (state.timer and state.timer.in_flight)):
+        # While a call hangs, the sync asks for no tick.
+        return Step(state, () if state.sync.call is None else (ScheduleTick(clocks.uptime + time_left),))
+    if not _may_have_pods(state):
+        return _set_lock(state, held=False)
+    log = Log("warning", "the host stops, although the end of its pods is not confirmed")
+    return _set_lock(state, held=False).after(log)
+
+
+def is_stopping(state: AgentState) -> bool:
+    """Whether the host is about to sleep or shut down."""
+    return state.stop.announced_at is not None
+
+
+def delays_stop(state: AgentState) -> bool:
+    """Whether logind waits for the agent now."""
+    return is_stopping(state) and state.stop.has_lock
+
+
+def _is_lent(state: AgentState) -> bool:
+    """Whether the Node is lent, and its controller reads heartbeats."""
+    node = state.node
+    return node is not None and node.labelled and not node.closed
+
+
+def _may_have_pods(state: AgentState) -> bool:
+    """Only a closed Node shows the agent that its pods have ended."""
+    return _is_lent(state) or (state.node is not None and state.node.pods is ClosedPods.ENDING)
+
+
+def _awaits_pods(state: AgentState, announced_at: Clocks) -> bool:
+    """Whether to wait for the pods. If a sync after the signal has failed, none will end."""
+    is_offline = bool(state.known.error) and state.sync.fresh_as_of >= announced_at.uptime
+    return _may_have_pods(state) and not is_offline
+
+
+def _set_lock(state: AgentState, *, held: bool) -> Step:
+    return Step(evolve(state, stop=evolve(state.stop, has_lock=held, in_flight=True)), (SetDelayLock(held),))
