@@ -25,7 +25,8 @@ def until(laptop: Laptop, what: str, done) -> None:
 
 
 @pytest.mark.parametrize(
-    ("stop", "on_battery", "timer"), [("Sleep", False, "19:15"), ("Sleep", True, ""), ("Shutdown", False, "")]
+    ("stop", "on_battery", "timer"),
+    [("Sleep", False, "19:15"), ("Sleep", True, "07:00"), ("Shutdown", False, "")],
 )
 def test_stop_goes_on_when_the_timer_is_set(logind: Logind, tmp_path: Path, stop, on_battery, timer) -> None:
     laptop = Laptop(tmp_path)

@@ -295,6 +295,31 @@ def test_docked_laptop_stays_lent_until_its_lid_moves(logind: Logind, laptop: La
         assert (laptop.at(5 * seconds), logind.suspends) == (state, state is Sleep.LID_CLOSED)
 
 
+def test_lid_that_moves_by_day_ends_the_dock(logind: Logind, laptop: Laptop) -> None:
+    logind.manager |= {"LidClosed": True, "Docked": True}
+    laptop.at(0)
+    laptop.at(5, CLOSED)
+    for seconds, closed in ((10, False), (15, True)):
+        logind.manager |= {"LidClosed": closed, "Docked": False}
+        laptop.at(seconds, CLOSED)
+    assert laptop.at(20) is Sleep.LID_CLOSED
+
+
+@pytest.mark.parametrize(("seconds", "ahead", "suspends"), [(25, 0, 0), (30, 0, 1), (12, 10, 1)])
+def test_woken_laptop_learns_its_next_start_before_it_sleeps(
+    logind: Logind, laptop: Laptop, seconds: int, ahead: int, suspends: int
+) -> None:
+    node = attrs.evolve(CLOSED, recheck_at=NOW)
+    laptop.at(-5000, node)
+    laptop.pull_plug()
+    logind.other_locks["PowerDevil"] = "handle-lid-switch"
+    logind.manager["LidClosed"] = True
+    laptop.at(2, node)
+    for at in (7, seconds):
+        laptop.at(at, attrs.evolve(CLOSED, recheck_at=NOW + ahead * HOUR))
+    assert logind.suspends == suspends
+
+
 def test_laptop_that_leaves_its_dock_and_mains_sleeps(logind: Logind, laptop: Laptop) -> None:
     logind.other_locks["PowerDevil"] = "handle-lid-switch"
     logind.manager |= {"LidClosed": True, "Docked": True}

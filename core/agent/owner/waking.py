@@ -13,6 +13,8 @@ _LOAN_TIMEOUT: Final = timedelta(minutes=10)
 """After `wake-at`, the host waits so long for a word of the controller."""
 _RESUME: Final = timedelta(minutes=1)
 """From the alarm to the agent's first check."""
+_RECHECK: Final = timedelta(seconds=30)
+"""After `recheck-at`, for the network to come back and the Node to be read. logind waits as long."""
 _SECOND_CHANCE: Final = timedelta(minutes=15)
 """From a suspend during a window to the one wake for the rest of that window."""
 _LONGEST_SLEEP: Final = timedelta(hours=12)
@@ -55,16 +57,16 @@ def alarm_at_suspend(
 ) -> SuspendAlarm:
     """Return the alarm for a host that is about to sleep.
 
-    A wanted host gets a second chance once in each window. A host that would have no timer gets one.
+    A wanted host on mains gets a second chance once in each window. A host that would have no timer gets one.
     """
-    if node is None or on_battery or not node.wants_timer or _is_abandoned(node, now):
+    if node is None or not node.wants_timer or _is_abandoned(node, now):
         return SuspendAlarm(None, before.window_end)
     soon = later(now, _SECOND_CHANCE)
     latest = later(now, _LONGEST_SLEEP)
     window_end = node.recheck_at or latest
     alarms = loan_alarms(node)
     is_wanted = bool(alarms) and alarms[-1] <= now and soon < window_end and not node.is_kept(now)
-    if is_wanted and (before.window_end is None or before.window_end <= now):
+    if is_wanted and not on_battery and (before.window_end is None or before.window_end <= now):
         return SuspendAlarm(soon, window_end)
     return SuspendAlarm(latest if next_alarm(node, now) is None else None, before.window_end)
 
@@ -77,6 +79,12 @@ def awaits_loan(node: NodeState | None, now: datetime) -> bool:
     if node is None or not (alarms := loan_alarms(node)):
         return False
     return alarms[0] <= now < later(alarms[-1], LEASE if node.is_asked(now) else _LOAN_TIMEOUT)
+
+
+def awaits_next_start(node: NodeState | None, now: datetime) -> bool:
+    """Whether the timer has just asked for a read of the Node, and its new times have not arrived."""
+    at = None if node is None else node.recheck_at
+    return at is not None and at <= now < later(at, _RECHECK)
 
 
 def was_woken(node: NodeState | None, checked: datetime, now: datetime, added: datetime | None) -> bool:

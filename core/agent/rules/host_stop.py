@@ -67,7 +67,7 @@ def plan(state: AgentState, clocks: Clocks) -> Step:
     time_left = stop.announced_at.awake + state.settings.stop_delay - clocks.awake
     if not stop.has_lock:
         return on_stop_ended(state, StopEnded(), clocks) if time_left < -_STOP_TIMEOUT else Step(state)
-    if time_left > 0 and (_awaits_pods(state, stop.announced_at) or (state.timer and state.timer.in_flight)):
+    if time_left > 0 and (_may_have_pods(state) or (state.timer and state.timer.in_flight)):
         # While a call hangs, the sync asks for no tick.
         return Step(state, () if state.sync.call is None else (ScheduleTick(clocks.uptime + time_left),))
     if not _may_have_pods(state):
@@ -95,12 +95,6 @@ def _is_lent(state: AgentState) -> bool:
 def _may_have_pods(state: AgentState) -> bool:
     """Only a closed Node shows the agent that its pods have ended."""
     return _is_lent(state) or (state.node is not None and state.node.pods is ClosedPods.ENDING)
-
-
-def _awaits_pods(state: AgentState, announced_at: Clocks) -> bool:
-    """Whether to wait for the pods. If a sync after the signal has failed, none will end."""
-    is_offline = bool(state.known.error) and state.sync.fresh_as_of >= announced_at.uptime
-    return _may_have_pods(state) and not is_offline
 
 
 def _set_lock(state: AgentState, *, held: bool) -> Step:

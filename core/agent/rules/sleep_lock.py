@@ -21,7 +21,7 @@ from fivespot.core.agent.events import LockAnswered, NodeRead, PowerRead, Suspen
 from fivespot.core.agent.owner import sleep
 from fivespot.core.agent.owner.power import Lid, is_plasma, lid_after
 from fivespot.core.agent.owner.sleep import LOCK_REASONS, Sleep, lock_end
-from fivespot.core.agent.owner.waking import loan_alarms, was_woken
+from fivespot.core.agent.owner.waking import awaits_next_start, loan_alarms, was_woken
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.rules.watch import presence_now
 from fivespot.core.agent.state import AgentState, Clocks, SleepLock, Step
@@ -136,7 +136,10 @@ def heartbeat_part(state: AgentState) -> Heartbeat:
 def _is_in_use(state: AgentState) -> bool:
     node = state.node
     is_asked = node is not None and (node.wants_timer or lock_end(node) is not None)
-    return is_asked or state.lock.state is not Sleep.ALLOWED or state.lock.owed_since is not None
+    lock = state.lock
+    return (
+        is_asked or lock.state is not Sleep.ALLOWED or lock.owed_since is not None or lock.lid is Lid.DOCKED
+    )
 
 
 def _check(state: AgentState, wanted: Sleep, clocks: Clocks) -> Step:
@@ -156,8 +159,8 @@ def _check(state: AgentState, wanted: Sleep, clocks: Clocks) -> Step:
     if wanted not in LOCK_REASONS:
         state, actions = _enter(state, wanted).after(*actions)
     owes_sleep = lock.owed_since is not None
-    # By day, neither logind nor the battery is read.
-    if wanted in LOCK_REASONS or kept_awake or owes_sleep:
+    # By day, logind and the battery are read only to notice that a laptop leaves its dock.
+    if wanted in LOCK_REASONS or kept_awake or owes_sleep or lid is Lid.DOCKED:
         with_sessions = owes_sleep or clocks.uptime >= lock.sessions_due_at
         return _call(state, ReadPower(with_sessions)).after(*actions)
     return Step(state, actions)
@@ -192,6 +195,8 @@ def _enter(state: AgentState, new: Sleep) -> Step:
 def _make_up(state: AgentState, power: PowerRead, clocks: Clocks) -> Step:
     """Suspend a host to which the agent owes a sleep, if it is time, and if that is up to the agent."""
     if not sleep.is_due(state.lock.owed_since, power.lid, clocks.now):
+        return Step(state)
+    if awaits_next_start(state.node, clocks.now):
         return Step(state)
     why = "its lid is closed" if power.lid.wants_sleep else "it runs on battery"
     if power.problem:

@@ -82,10 +82,10 @@ def test_owner_waits_no_longer_than_the_limit(settings: dict, limit: float) -> N
     assert agent.logged()[-1] == "the host stops, although the end of its pods is not confirmed"
 
 
-def test_only_an_outage_after_the_signal_ends_the_wait() -> None:
-    agent = guarded().answer(OUTAGE).send(SLEEP)
-    assert agent.take(SetDelayLock) == []
-    assert agent.answer(OUTAGE).take(SetDelayLock) == RELEASED
+def test_failed_call_is_repeated_while_the_stop_waits() -> None:
+    agent = guarded().send(SLEEP).answer(OUTAGE)
+    assert (agent.take(SetDelayLock), agent.next_sync_in) == ([], 0.2)
+    says_it_stops(agent)
 
 
 @pytest.mark.parametrize("is_signalled", [True, False])
