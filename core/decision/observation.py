@@ -255,7 +255,8 @@ class PodView:
         kept_by_finalizer: whether its deletion waits only for a finalizer, and no longer for its kubelet.
         shortened: whether its grace period is now so short that it needs no cut. A kubelet that has seen a
             longer one keeps that.
-        unreachable_seconds: for how long Kubernetes leaves it on a Node that is unreachable; None for ever.
+        unreachable_seconds: its toleration of a Node that is unreachable; None if that has no end.
+        running: whether its kubelet has reported the phase Running.
     """
 
     namespace: str
@@ -278,6 +279,7 @@ class PodView:
     kept_by_finalizer: bool = False
     shortened: bool = False
     unreachable_seconds: int | None = None
+    running: bool = False
 
     @property
     def key(self) -> str:

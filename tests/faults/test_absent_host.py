@@ -135,6 +135,24 @@ async def test_silent_nodes_pod_is_ended_before_kubernetes_does(here: Lab, drain
     assert sorted(here.there("pods")) == ["job-patient", "plugin"]
 
 
+@pytest.mark.parametrize(("phase", "graces"), [("Running", {"job": 1}), ("Pending", {})])
+@both_ways
+@story_of_a_lab
+async def test_pod_that_has_not_started_counts_from_its_arrival(here: Lab, phase: str, graces: dict) -> None:
+    await lend(here)
+    fall_silent(here)
+    await here.rest(200)
+    add_pod(here, "job")
+    store = here.child.world.store
+    store.put(
+        "pods", ("default", "job"), store.get("pods", ("default", "job")) | {"status": {"phase": phase}}
+    )
+    await here.rest(95)
+    assert first_graces(here) == graces
+    await here.rest(200)
+    assert first_graces(here) == {"job": 1}
+
+
 @both_ways
 @story_of_a_lab
 async def test_short_gap_in_the_network_costs_no_pod(here: Lab) -> None:

@@ -60,15 +60,17 @@ def _deletion_times(
             (pod, later(at, context.obs.clock_set_by)) for pod, at in stop_times(context)
         ]
     since = _silent_since(node)
-    running = [pod for pod in context.pods if has_to_go(pod) and not pod.deleting]
-    ends = [(pod, since and _toleration_end(pod, since)) for pod in running]
+    undeleted = [pod for pod in context.pods if has_to_go(pod) and not pod.deleting]
+    ends = [(pod, since and _toleration_end(pod, since)) for pod in undeleted]
     return Cause.HOST_SILENT, [(pod, later(end, -_HEAD_START)) for pod, end in ends if end is not None]
 
 
 def _toleration_end(pod: PodView, since: datetime) -> datetime | None:
     if pod.unreachable_seconds is None or pod.unreachable_seconds > _FOR_EVER:
         return None
-    return later(max(since, pod.arrived_at or since), timedelta(seconds=max(pod.unreachable_seconds, 0)))
+    # A pod that has come to the silent Node gets its whole time. Its successor would come there too.
+    start = since if pod.running else max(since, pod.arrived_at or since)
+    return later(start, timedelta(seconds=max(pod.unreachable_seconds, 0)))
 
 
 def _silent_since(node: NodeView) -> datetime | None:

@@ -106,6 +106,7 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         may_complete=drain.replace("-", "", 1) == "waitcompleted",
         mirror=names.MIRROR_POD in metadata.annotations,
         finished=part(document, "status").get("phase") in _FINISHED,
+        running=part(document, "status").get("phase") == "Running",
         succeeded=part(document, "status").get("phase") == "Succeeded",
         arrived_at=metadata.created_at if placed else bound_at or metadata.created_at,
         deleting=metadata.deleting,
