@@ -61,8 +61,7 @@ def plan(state: AgentState, clocks: Clocks) -> Step:
     if stop.in_flight or state.settings.once:
         return Step(state)
     if stop.announced_at is None:
-        is_needed = _is_lent(state) or (state.node is not None and state.node.wants_timer)
-        held = is_needed and clocks.uptime >= stop.retry_at
+        held = _needs_lock(state) and clocks.uptime >= stop.retry_at
         return Step(state) if held == stop.has_lock else _set_lock(state, held=held)
     time_left = stop.announced_at.awake + state.settings.stop_delay - clocks.awake
     if not stop.has_lock:
@@ -84,6 +83,12 @@ def is_stopping(state: AgentState) -> bool:
 def delays_stop(state: AgentState) -> bool:
     """Whether logind waits for the agent now."""
     return is_stopping(state) and state.stop.has_lock
+
+
+def _needs_lock(state: AgentState) -> bool:
+    """Whether a stop would need the agent. An owner whose request cannot be delivered waits for no pod."""
+    is_cut_off = bool(state.requests.waiting and state.known.error)
+    return (_is_lent(state) and not is_cut_off) or (state.node is not None and state.node.wants_timer)
 
 
 def _is_lent(state: AgentState) -> bool:

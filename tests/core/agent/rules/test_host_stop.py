@@ -8,6 +8,7 @@ import pytest
 from fivespot.core.agent.actions import ScheduleTick, SetDelayLock, SetTimer, WriteHeartbeat
 from fivespot.core.agent.events import (
     DelayLockAnswered,
+    HostRequested,
     KeepRequested,
     StopAnnounced,
     StopEnded,
@@ -86,6 +87,12 @@ def test_failed_call_is_repeated_while_the_stop_waits() -> None:
     agent = guarded().send(SLEEP).answer(OUTAGE)
     assert (agent.take(SetDelayLock), agent.next_sync_in) == ([], 0.2)
     says_it_stops(agent)
+
+
+def test_owner_without_a_network_waits_for_no_pod() -> None:
+    agent = guarded().send(HostRequested(uid=0))
+    assert agent.take(SetDelayLock) == []
+    assert agent.answer(OUTAGE).take(SetDelayLock) == RELEASED
 
 
 @pytest.mark.parametrize("is_signalled", [True, False])
