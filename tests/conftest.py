@@ -25,6 +25,7 @@ pytest_plugins = [
     "tests.support.node.pytest_plugin",
     "tests.support.nodeagent.pytest_plugin",
     "tests.support.kubeadm.pytest_plugin",
+    "tests.support.guest.pytest_plugin",
     "tests.support.kueue.pytest_plugin",
     "tests.support.flux.pytest_plugin",
     "tests.support.prometheus.pytest_plugin",
