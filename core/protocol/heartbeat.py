@@ -54,6 +54,8 @@ class Heartbeat:
     host_stops: bool = False
 
     def __or__(self, other: "Heartbeat") -> "Heartbeat":
+        if other is NO_WORDS:
+            return self
         return Heartbeat(
             digest=self.digest or other.digest,
             fulfilled=self.fulfilled | other.fulfilled,
@@ -100,6 +102,10 @@ class Heartbeat:
         return "" if works is None else duty.word if works else f"no-{duty.word}"
 
 
+NO_WORDS: Final = Heartbeat()
+
+
+@functools.cache
 def of_duty(duty: Duty, *, works: bool = True, answer: Answer | None = None) -> Heartbeat:
     """Return the part of a heartbeat that reports one duty."""
     one: frozenset[Duty] = frozenset({duty})

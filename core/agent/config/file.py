@@ -1,6 +1,7 @@
 """Parse the agent's configuration, `reclaim.toml`: from the bytes of the file to `AgentConfig`."""
 
 import enum
+import functools
 import re
 import tomllib
 from collections.abc import Callable, Mapping
@@ -98,7 +99,7 @@ class AgentConfig:
         """The texts of the exceptions."""
         return tuple(dict.fromkeys(it.text for it in self.programs if it.exception))
 
-    @property
+    @functools.cached_property
     def causes(self) -> tuple[str, ...]:
         """All that requests the machine back, in words."""
         return (*self.looks_for, *events_of(self.triggers))

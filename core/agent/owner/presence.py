@@ -12,7 +12,7 @@ import attrs
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.protocol.duties import AWAY_FOR
-from fivespot.core.protocol.heartbeat import Answer, Heartbeat, of_duty
+from fivespot.core.protocol.heartbeat import NO_WORDS, Answer, Heartbeat, of_duty
 
 LEAST_ABSENCE: Final = 10
 """Seconds. A shorter `awayFor` counts as this, so that a restless program cannot flood the API server."""
@@ -61,7 +61,7 @@ class Presence:
     def answer(self, now: float, node: NodeState | None, at: datetime) -> Heartbeat:
         """Return the part of a heartbeat for this Node. `at` is `now` by the host's wall clock."""
         if node is None or node.away_for is None or node.wanted_until is None:
-            return Heartbeat()
+            return NO_WORDS
         if not node.is_asked(at):
             return answer(away=False)
         away = self.absence(now) >= needed_absence(node.away_for.seconds)

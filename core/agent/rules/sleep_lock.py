@@ -27,7 +27,7 @@ from fivespot.core.agent.rules.watch import presence_now
 from fivespot.core.agent.state import AgentState, Clocks, SleepLock, Step
 from fivespot.core.instant import later
 from fivespot.core.protocol.duties import KEEP_AWAKE
-from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
+from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, of_duty
 from fivespot.core.protocol.marks import LEASE
 
 _CHECK_INTERVAL: Final = 5.0
@@ -129,7 +129,7 @@ def is_pending(state: AgentState) -> bool:
 def heartbeat_part(state: AgentState) -> Heartbeat:
     """Return what a heartbeat says about `keepAwake`."""
     if lock_end(state.node) is None:
-        return Heartbeat()
+        return NO_WORDS
     return of_duty(KEEP_AWAKE, works=state.lock.state is not Sleep.REFUSED)
 
 

@@ -12,7 +12,7 @@ from fivespot.core.agent.rules.host_stop import is_stopping
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.state import AgentState, Clocks, Step, WakeTimer
 from fivespot.core.protocol.duties import WAKE_UP
-from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
+from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, of_duty
 from fivespot.core.retry import doubling_delay
 
 _FIRST_RETRY: Final = 10.0
@@ -63,7 +63,7 @@ def timer_problem(state: AgentState) -> str:
 
 def heartbeat_part(state: AgentState) -> Heartbeat:
     """Return what a heartbeat says about `wakeUp`. It waits for no call: no loan depends on the timer."""
-    return of_duty(WAKE_UP, works=not timer_problem(state)) if _is_asked(state) else Heartbeat()
+    return of_duty(WAKE_UP, works=not timer_problem(state)) if _is_asked(state) else NO_WORDS
 
 
 def _is_asked(state: AgentState) -> bool:

@@ -14,10 +14,9 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.names import MEMORY_PRESSURE, MEMORY_TAINT
 from fivespot.core.protocol import keys
-from fivespot.core.protocol.heartbeat import Heartbeat
+from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat
 
 _TAINT: Final = NodeTaint(key=MEMORY_TAINT, effect=TaintEffect.NO_SCHEDULE)
-_NOTHING: Final = Heartbeat()
 
 
 def asks_to_end_pods(node: NodeView) -> bool:
@@ -71,4 +70,4 @@ def _is_heard(context: ReconcileContext) -> bool:
 
 
 def _heartbeat(node: NodeView) -> Heartbeat:
-    return keys.HEARTBEAT.on(node) or _NOTHING
+    return keys.HEARTBEAT.on(node) or NO_WORDS

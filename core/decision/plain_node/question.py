@@ -16,7 +16,7 @@ from fivespot.core.decision.want.verdict import OVERDUE, Verdict, announced_end,
 from fivespot.core.instant import format_instant, later
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.duties import AWAY_FOR
-from fivespot.core.protocol.heartbeat import Heartbeat
+from fivespot.core.protocol.heartbeat import NO_WORDS
 from fivespot.core.protocol.keys import NodeStep
 
 
@@ -38,7 +38,7 @@ def marks_for(context: ReconcileContext, node: NodeView, step: NodeStep) -> dict
         marks |= spec.trigger_marks
     if kept_until is None:
         marks[names.KEPT_UNTIL] = None
-    beat = keys.HEARTBEAT.on(node) or Heartbeat()
+    beat = keys.HEARTBEAT.on(node) or NO_WORDS
     if question is None:
         same = not beat.confirms(AWAY_FOR) and names.WANTED_UNTIL not in node.annotations
     else:
