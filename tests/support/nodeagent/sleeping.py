@@ -10,6 +10,7 @@ from pathlib import Path
 from tests.support.nodeagent.systemd_host import SystemdHost, write_files
 
 _SUSPENDS = "run/suspends"
+_SECONDS = 2
 _FILES = {
     # logind offers a suspend only if /sys/power/state names one.
     "etc/desk/power/state": "freeze\n",
@@ -21,7 +22,7 @@ Requires=sleep.target
 After=sleep.target
 [Service]
 Type=oneshot
-ExecStart=/bin/sh -c 'sleep 2; date >>/{_SUSPENDS}'
+ExecStart=/bin/sh -c 'sleep {_SECONDS}; date >>/{_SUSPENDS}'
 """,
 }
 
@@ -44,3 +45,8 @@ def suspends(host: SystemdHost) -> int:
     """Return how often the host has been suspended, and has woken."""
     file = host.root / _SUSPENDS
     return len(file.read_text().splitlines()) if file.exists() else 0
+
+
+def last_start(host: SystemdHost) -> float:
+    """Return when the last suspend began, as `time.time` gives it."""
+    return (host.root / _SUSPENDS).stat().st_mtime - _SECONDS

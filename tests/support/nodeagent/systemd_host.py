@@ -77,7 +77,8 @@ class SystemdHost(StoppedAtTheEnd):
 
     def run(self, *command: str | Path, check: bool = True) -> str:
         """Run a command on the host, and return its output."""
-        entered = ["nsenter", f"--target={self.pid}", "--all", "--", *command]
+        own_bus = ("env", "--unset=DBUS_SYSTEM_BUS_ADDRESS")
+        entered = [*own_bus, "nsenter", f"--target={self.pid}", "--all", "--", *command]
         return subprocess.run(entered, check=check, capture_output=True, text=True).stdout
 
     def run_as_service(self, *command: str, options: Sequence[str] = ()) -> str:
