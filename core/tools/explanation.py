@@ -21,7 +21,7 @@ from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.notice import Notice, notice_of
 from fivespot.core.decision.observation import Observation
 from fivespot.core.decision.owner.messages import awaits_agent
-from fivespot.core.decision.owner.need import loan_after_keep
+from fivespot.core.decision.owner.need import not_before
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.plain_node.messages import opening
 from fivespot.core.decision.policy import DEFAULT_POLICY
@@ -117,10 +117,7 @@ class Explanation:
     @property
     def until(self) -> datetime | None:
         """When the machine changes by itself at the earliest; None if a person or provider has to act."""
-        is_active = bool(self.held if self.verdict.active is None else self.verdict.active)
-        return loan_after_keep(
-            self.kept_until, self.decides_until, is_active=is_active, changes_at=self.next_transition
-        )
+        return not_before(self.kept_until, self.decides_until)
 
     @property
     def decides_until(self) -> datetime | None:

@@ -49,6 +49,11 @@ class OwnerNeed(NamedTuple):
         return reasons.KEPT_BY_OWNER if self.keeping else reasons.WAITING_FOR_OWNER
 
 
+def not_before(kept_until: datetime | None, at: datetime | None) -> datetime | None:
+    """Return the earliest time of a change that is announced for `at`: not before the owner's end."""
+    return at and max(at, kept_until or at)
+
+
 def loan_after_keep(
     kept_until: datetime | None, at: datetime | None, *, is_active: bool, changes_at: datetime | None
 ) -> datetime | None:
@@ -59,12 +64,12 @@ def loan_after_keep(
     Args:
         kept_until: the end of `request --until`.
         at: when the deciding step ends.
-        is_active: the schedule's answer.
+        is_active: the answer of the schedule, or of an override that replaces it.
         changes_at: its next change.
     """
+    at = not_before(kept_until, at)
     if at is None or kept_until is None:
         return at
-    at = max(at, kept_until)
     is_offered = (changes_at is None or at < changes_at) if is_active else at == changes_at
     return at if is_offered else None
 

@@ -21,6 +21,7 @@ from fivespot.core.decision.status.conditions import Sources, conditions_of
 from fivespot.core.decision.status.progress import stalls_at
 from fivespot.core.decision.status.return_deadline import return_of
 from fivespot.core.decision.want import verdict as verdicts
+from fivespot.core.decision.want.target import offer_of
 from fivespot.core.instant import later
 
 _AT_ONCE: Final = frozenset({"Forbidden", "Invalid", reasons.REFERENCES_INVALID})
@@ -182,8 +183,20 @@ def _next_changes(context: ReconcileContext) -> tuple[datetime | None, datetime 
         kept_until = context.facts.need.host.kept_until
         change = loan_after_keep(
             kept_until, change, is_active=context.schedule.active, changes_at=opens or closes
-        )
+        ) or _loan_by_override(context, change)
     return change, opens, closes
+
+
+def _loan_by_override(context: ReconcileContext, at: datetime | None) -> datetime | None:
+    """Return the time of the loan after a keep, if an override `on` outlasts that."""
+    kept_until = context.facts.need.host.kept_until
+    if (
+        kept_until is None
+        or not (offer := offer_of(context.facts)).up
+        or offer.decider is not Decider.OVERRIDE
+    ):
+        return None
+    return loan_after_keep(kept_until, at, is_active=True, changes_at=offer.until)
 
 
 def _throttled_until(context: ReconcileContext, status: ScheduledMachineStatus) -> datetime | None:
