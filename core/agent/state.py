@@ -343,6 +343,11 @@ class AgentState:
         return None if self.known.mismatch else self.known.node
 
     @property
+    def is_stopping(self) -> bool:
+        """Whether the host is about to sleep or shut down."""
+        return self.stop.announced_at is not None
+
+    @property
     def is_armed(self) -> bool:
         """Whether, by the last read, pods may run that a new request would end."""
         node = self.node

@@ -76,7 +76,7 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
         return Decision(status=context.status, confirm=plan.confirm)
     plan = _with_named_pods_ended(context, plan)
     if not plan.clear and way.tends_node(context):
-        # The taint of a host that stops goes first, or the next pods would come back to it.
+        # Taint the Node before the deletions, or the scheduler would bind the new pods to it again.
         plan = with_pods_ended(context, with_upkeep(context, plan))
     return _with_hold_copied(context, _to_decision(way, context, plan))
 

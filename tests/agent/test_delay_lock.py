@@ -13,7 +13,6 @@ from jeepney.io.blocking import open_dbus_connection
 from fivespot.adapters.node.sleep import StopSignal, delay_stops, stop_signals
 from fivespot.core.agent.events import Tick
 from fivespot.core.agent.install.network_hook import NETWORK_HOOK_SCRIPT
-from fivespot.core.agent.rules.host_stop import is_stopping
 from tests.agent.test_sleep_lock import WANTED, Laptop
 from tests.support.controlplane.waiting import wait_until
 from tests.support.gobuild.programs import skip_or_fail
@@ -36,7 +35,7 @@ def test_stop_goes_on_when_the_timer_is_set(logind: Logind, tmp_path: Path, stop
     assert logind.is_delayed
     logind.prepare_for(stop)
     until(laptop, "the end of the delay", lambda: not logind.is_delayed)
-    assert (is_stopping(laptop.state), logind.timer[11:16]) == (True, timer)
+    assert (laptop.state.is_stopping, logind.timer[11:16]) == (True, timer)
     logind.prepare_for(stop, begins=False)
     until(laptop, "the next lock", lambda: logind.is_delayed)
     laptop.close()

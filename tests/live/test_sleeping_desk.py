@@ -194,7 +194,10 @@ def suspend_and_wake_by_the_owner(desk: Desk) -> None:
     assert not desk.runs_the_job()
     desk.guest.set_locked(to=False)
     assert any(before + 14 * MINUTE < it < after + 16 * MINUTE for it in desk.timers())
-    until("the owner is heard", lambda: "is unlocked" in desk.guest.run("5spot-agent status", check=False))
+    until(
+        "the agent reports the unlock",
+        lambda: "is unlocked" in desk.guest.run("5spot-agent status", check=False),
+    )
     desk.guest.set_locked(to=True)
     desk.await_work()
 

@@ -39,11 +39,11 @@ def read_desk(procfs: Procfs, node: NodeState | None, matches: Collection[str], 
         needed=needed_sleep(closed, on_battery=is_on_battery(power_supplies())),
         has_alarm_clock=has_alarm_clock(),
         has_timer=next_alarm(node, now) is None or has_timer(),
-        has_deaf_autosuspend=_has_deaf_autosuspend(procfs),
+        autosuspend_ignores_lock=_autosuspend_ignores_lock(procfs),
         lacks_network_hook=UNIT.exists() and has_network_manager() and not NETWORK_HOOK.exists(),
     )
 
 
-def _has_deaf_autosuspend(procfs: Procfs) -> bool:
+def _autosuspend_ignores_lock(procfs: Procfs) -> bool:
     is_told = b"5-Spot" in (read_file(Path(AUTOSUSPEND_CONFIG)) or b"")
     return not is_told and any(host_processes(procfs, AUTOSUSPEND))

@@ -71,7 +71,7 @@ class Desk:
         needed: why lid or battery allow no sleep lock now.
         has_alarm_clock: whether the kernel has a clock that ends a suspend.
         has_timer: whether systemd lacks no timer that the Node asks for.
-        has_deaf_autosuspend: whether autosuspend runs, and its configuration does not name 5-Spot.
+        autosuspend_ignores_lock: whether autosuspend runs, and its configuration does not name 5-Spot.
         lacks_network_hook: whether the installed agent lacks its script for NetworkManager.
     """
 
@@ -85,7 +85,7 @@ class Desk:
     needed: Sleep | None = None
     has_alarm_clock: bool = True
     has_timer: bool = True
-    has_deaf_autosuspend: bool = False
+    autosuspend_ignores_lock: bool = False
     lacks_network_hook: bool = False
 
     @property
@@ -170,7 +170,7 @@ def _of_sleep(desk: Desk) -> Iterator[str]:
     if desk.needed is not None and (node.wants_timer or lock_end(node)):
         why = "its lid is closed" if desk.needed is Sleep.LID_CLOSED else "it runs on battery"
         yield f"the host is not kept awake now, because {why}"
-    if desk.has_deaf_autosuspend and (node.wants_timer or node.awake_until is not None):
+    if desk.autosuspend_ignores_lock and (node.wants_timer or node.awake_until is not None):
         yield (
             "autosuspend ignores the agent's sleep lock, and suspends this host under its pods; add to "
             f"{AUTOSUSPEND_CONFIG} a section [check.5-Spot] with `enabled = true`, `class = ExternalCommand` "

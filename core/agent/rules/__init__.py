@@ -11,6 +11,6 @@
 | `node_sync`  | which call of the API server comes next, and when?                |
 | `sleep_lock` | may the host sleep?                                               |
 | `wake_timer` | when does it wake?                                                |
-| `host_stop`  | what has to happen before a suspend or a shutdown?                |
+| `host_stop`  | for how long does the agent delay a suspend or a shutdown?        |
 | `lifetime`   | when does the agent end?                                          |
 """

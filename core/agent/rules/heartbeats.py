@@ -7,7 +7,7 @@ from attrs import evolve
 from fivespot.core.agent.actions import WriteHeartbeat
 from fivespot.core.agent.events import ScanFinished, ShortageRead
 from fivespot.core.agent.node import NodeState
-from fivespot.core.agent.rules import host_stop, sleep_lock, wake_timer
+from fivespot.core.agent.rules import sleep_lock, wake_timer
 from fivespot.core.agent.rules.keeps import undelivered_end
 from fivespot.core.agent.rules.scans import scan_result
 from fivespot.core.agent.rules.triggers import trigger_states
@@ -35,7 +35,9 @@ def due_write(state: AgentState, clocks: Clocks) -> WriteHeartbeat | None:
     node = state.node
     if node is None or not _may_write(state, node, clocks):
         return None
-    heartbeat = _last_word(state, node) or _heartbeat(state, node, clocks) or _withdrawal(state, node, clocks)
+    heartbeat = (
+        _stop_notice(state, node) or _heartbeat(state, node, clocks) or _withdrawal(state, node, clocks)
+    )
     if heartbeat is None or (heartbeat == node.heartbeat and clocks.uptime < state.heartbeats.renew_at):
         return None
     return WriteHeartbeat(node, heartbeat, clocks.now)
@@ -71,9 +73,9 @@ def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
     return state.is_armed and not state.requests.waiting
 
 
-def _last_word(state: AgentState, node: NodeState) -> Heartbeat | None:
+def _stop_notice(state: AgentState, node: NodeState) -> Heartbeat | None:
     """Return the heartbeat of a lent host that is about to stop. It lets no pod in, so it needs no scan."""
-    if node.closed or not host_stop.is_stopping(state):
+    if node.closed or not state.is_stopping:
         return None
     return evolve(node.heartbeat or _NO_SCAN, answer=None, host_stops=True)
 

@@ -23,7 +23,7 @@ _STOP_TIMEOUT: Final = 120.0
 
 def on_stop_announced(state: AgentState, event: StopAnnounced, clocks: Clocks) -> Step:
     """Begin the stop. A loan must not begin meanwhile, so the absence ends."""
-    if state.stop.announced_at is not None:
+    if state.is_stopping:
         return Step(state)
     alarm = SuspendAlarm(None, state.stop.alarm.window_end)
     if event.is_sleep:
@@ -75,14 +75,9 @@ def plan(state: AgentState, clocks: Clocks) -> Step:
     return _set_lock(state, held=False).after(log)
 
 
-def is_stopping(state: AgentState) -> bool:
-    """Whether the host is about to sleep or shut down."""
-    return state.stop.announced_at is not None
-
-
 def delays_stop(state: AgentState) -> bool:
     """Whether logind waits for the agent now."""
-    return is_stopping(state) and state.stop.has_lock
+    return state.is_stopping and state.stop.has_lock
 
 
 def _needs_lock(state: AgentState) -> bool:
@@ -98,7 +93,7 @@ def _is_lent(state: AgentState) -> bool:
 
 
 def _may_have_pods(state: AgentState) -> bool:
-    """Only a closed Node shows the agent that its pods have ended."""
+    """Whether pods may still run. Only a closed Node reports that they have ended."""
     return _is_lent(state) or (state.node is not None and state.node.pods is ClosedPods.ENDING)
 
 

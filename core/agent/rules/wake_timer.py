@@ -8,7 +8,6 @@ from attrs import evolve
 from fivespot.core.agent.actions import Log, SetProblem, SetTimer
 from fivespot.core.agent.events import TimerAnswered
 from fivespot.core.agent.owner.waking import next_alarm
-from fivespot.core.agent.rules.host_stop import is_stopping
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.state import AgentState, Clocks, Step, WakeTimer
 from fivespot.core.protocol.duties import WAKE_UP
@@ -28,7 +27,7 @@ def plan(state: AgentState, clocks: Clocks) -> Step:
     timer = state.timer
     if state.settings.once or (timer is None and not _is_asked(state)):
         return Step(state)
-    added = state.stop.alarm.at if is_stopping(state) else None
+    added = state.stop.alarm.at if state.is_stopping else None
     at = next_alarm(node_with_keep(state, clocks), clocks.now, added)
     if timer is None:
         timer = WakeTimer(at=at)

@@ -27,7 +27,7 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
         signs.add(Sign.PROGRAM)
     if why_blind(state) or hangs(state, clocks) or not state.scans.config.armed:
         signs.add(Sign.UNKNOWN)
-    if state.stop.announced_at is not None:
+    if state.is_stopping:
         signs.add(Sign.UNKNOWN)  # no loan may begin on a host that is about to stop
     presence = state.watch.presence.after_check(clocks.uptime, signs)
     problems = tuple(_problems(state, triggers))

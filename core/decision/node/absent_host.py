@@ -27,7 +27,7 @@ _FOR_EVER: Final = 10**9
 
 
 def is_absent(node: NodeView) -> bool:
-    """Whether the host has announced a stop, or Kubernetes counts the time of its pods."""
+    """Whether the host has announced a stop, or its Node has the taint `unreachable`."""
     return announces_stop(node) or _silent_since(node) is not None
 
 
@@ -68,7 +68,7 @@ def _deletion_times(
 def _toleration_end(pod: PodView, since: datetime) -> datetime | None:
     if pod.unreachable_seconds is None or pod.unreachable_seconds > _FOR_EVER:
         return None
-    # A pod that has come to the silent Node gets its whole time. Its successor would come there too.
+    # A pod that was bound to the silent Node gets its whole toleration, or it would be replaced in a loop.
     start = since if pod.running else max(since, pod.arrived_at or since)
     return later(start, timedelta(seconds=max(pod.unreachable_seconds, 0)))
 

@@ -28,7 +28,7 @@ def is_asked(node: NodeView, now: datetime) -> bool:
 
 
 def announces_stop(node: NodeView) -> bool:
-    """Whether the last word of the agent is that its host is about to sleep or shut down."""
+    """Whether the Node's heartbeat says that its host is about to sleep or shut down."""
     beat = keys.HEARTBEAT.on(node)
     return beat is not None and beat.host_stops
 

@@ -2,7 +2,6 @@
 
 from datetime import datetime
 
-from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.lease import renewal_of
 from fivespot.core.decision.observation import NodeView
@@ -41,11 +40,10 @@ def recheck_mark(context: ReconcileContext) -> str | None:
     if (earliest := _earliest_loan(context, opens or closes)) is None:
         return None
     offer = offer_of(context.facts)
-    is_overridden = offer.up and offer.decider is Decider.OVERRIDE
-    if not (is_overridden or context.facts.schedule.active):
+    if not (offer.is_override_on or context.facts.schedule.active):
         is_put_off = opens is not None and max(opens, context.now) < earliest
         return format_instant(earliest.replace(microsecond=0)) if is_put_off else None
-    end = offer.until if is_overridden else closes
+    end = offer.until if offer.is_override_on else closes
     if end is None or end <= context.now:
         return None
     return format_instant(max(earliest, end).replace(microsecond=0))

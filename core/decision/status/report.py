@@ -7,7 +7,7 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
-from fivespot.core.api.machine_status import Decider, LastJoin, ScheduledMachineStatus, Taint
+from fivespot.core.api.machine_status import LastJoin, ScheduledMachineStatus, Taint
 from fivespot.core.decision import messages
 from fivespot.core.decision.actions import Event
 from fivespot.core.decision.context import ReconcileContext
@@ -50,7 +50,7 @@ def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
     ready = phase == Phase.ACTIVE.value and _node_ready(context, plan)
     upcoming, opens, closes = _next_changes(context)
     message = f"{plan.message}{plan.remedy}" or stored.message
-    if plan.message and context.target.up and context.target.decider is Decider.OVERRIDE:
+    if plan.message and context.target.is_override_on:
         # The message of a removal contains the override already.
         message = f"{plan.message}; {context.target.why}"
     if plan.clear and plan.message and (missed := found.host_reset) is not None:
@@ -180,23 +180,25 @@ def _next_changes(context: ReconcileContext) -> tuple[datetime | None, datetime 
     # If a stronger rule decides, the provider's next change moves nothing.
     change = (closes if target.up else opens) if target.decider is context.schedule.decider else target.until
     if not target.up:
-        kept_until = context.facts.need.host.kept_until
-        change = loan_after_keep(
-            kept_until, change, is_active=context.schedule.active, changes_at=opens or closes
-        ) or _loan_by_override(context, change)
+        change = _next_loan(context, change, opens or closes)
     return change, opens, closes
 
 
-def _loan_by_override(context: ReconcileContext, at: datetime | None) -> datetime | None:
-    """Return the time of the loan after a keep, if an override `on` outlasts that."""
+def _next_loan(
+    context: ReconcileContext, at: datetime | None, changes_at: datetime | None
+) -> datetime | None:
+    """Return the start of a loan that is announced for `at`. The schedule changes at `changes_at`.
+
+    After a keep, a loan needs an active schedule or an override `on`.
+    """
     kept_until = context.facts.need.host.kept_until
-    if (
-        kept_until is None
-        or not (offer := offer_of(context.facts)).up
-        or offer.decider is not Decider.OVERRIDE
-    ):
-        return None
-    return loan_after_keep(kept_until, at, is_active=True, changes_at=offer.until)
+    if kept_until is None:
+        return at
+    by_schedule = loan_after_keep(kept_until, at, is_active=context.schedule.active, changes_at=changes_at)
+    offer = offer_of(context.facts)
+    if by_schedule is None and offer.is_override_on:
+        return loan_after_keep(kept_until, at, is_active=True, changes_at=offer.until)
+    return by_schedule
 
 
 def _throttled_until(context: ReconcileContext, status: ScheduledMachineStatus) -> datetime | None:

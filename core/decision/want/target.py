@@ -82,6 +82,11 @@ class Target:
 
     __repr__ = short_repr()
 
+    @property
+    def is_override_on(self) -> bool:
+        """Whether an override `on` decides."""
+        return self.up and self.decider is Decider.OVERRIDE
+
 
 def with_kill_switch_of_host(obs: Observation, now: datetime) -> Observation:
     """Return the observation with the kill switch on, if another machine with the same host has it on."""
