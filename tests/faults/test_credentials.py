@@ -5,16 +5,20 @@ import json
 import ssl
 from base64 import b64encode
 from collections.abc import AsyncIterator, Callable
-from contextlib import aclosing, asynccontextmanager
+from contextlib import aclosing, asynccontextmanager, suppress
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from fivespot.adapters.apiserver.certs import Credential
-from fivespot.adapters.kube.client.errors import Unauthorized
+from fivespot.adapters.kube.client.errors import LeadershipLost, Unauthorized
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import CONFIG_MAPS
+from fivespot.adapters.kube.runtime.manager import Process
+from fivespot.cli import process
+from fivespot.cli.options.cluster import ClusterAccess
+from fivespot.cli.options.process import ProcessOptions
 from tests.adapters.kube.scripted import Reply, Request, Scripted, scripted, server_tls
 from tests.support.certs import CertificateAuthority
 from tests.support.site.scenario import NAMESPACE, run
@@ -434,7 +438,7 @@ def test_gateway_closed_during_a_renewal_leaves_nothing_open(
             await get(gateway)
             (tmp_path / "quick").unlink()
             files.put("kubeconfig", files.kubeconfig.read_bytes())
-            gateway._look_at = 0.0
+            gateway._credentials.doubt()
             asking = asyncio.ensure_future(get(gateway))
             while not (tmp_path / "begun").exists():  # noqa: ASYNC110 - wait for another process
                 await asyncio.sleep(0.001)
@@ -444,3 +448,90 @@ def test_gateway_closed_during_a_renewal_leaves_nothing_open(
             assert isinstance(asking.exception(), Exception)
 
     run(scenario())
+
+
+def _token_file(files: Files, user: str) -> dict[str, Any]:
+    files.put("token", user.encode())
+    return {"tokenFile": "token"}
+
+
+def _certificate_files(files: Files, user: str) -> dict[str, Any]:
+    files.certificate(user)
+    return NAMED
+
+
+def _plugin_with(files: Files, credential: bytes) -> dict[str, Any]:
+    files.put("credential", credential)
+    return plugin("cat", str(files.folder / "credential"))
+
+
+KINDS: dict[str, Callable[[Files, str], dict[str, Any]]] = {
+    "token": lambda _, user: {"token": user},
+    "token file": _token_file,
+    "certificate": lambda files, user: inline(files.authority.client(user)),
+    "certificate files": _certificate_files,
+    "token of a plugin": lambda files, user: _plugin_with(files, given(token=user)),
+    "certificate of a plugin": lambda files, user: _plugin_with(files, issued(files, user)),
+}
+"""Each one writes the credential of a user, and returns its entry for the kubeconfig."""
+
+
+@pytest.mark.quick(1)
+@pytest.mark.parametrize("renewed", ["before the restart", "after the restart"])
+@pytest.mark.parametrize("kind", KINDS)
+def test_restart_after_a_lost_lease_uses_the_renewed_credential(
+    tmp_path: Path, kind: str, renewed: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(process, "_RESTART_SECONDS", 0.01)
+    monkeypatch.setattr(process, "_RETRY_SECONDS", 0.01)
+    serving, files = Server(), Files(tmp_path)
+    runs: list[str] = []
+    entries: list[dict[str, Any]] = []
+
+    def log_in(url: str, user: str) -> None:
+        """Write only the file that has the credential, as a renewal does."""
+        entries.append(KINDS[kind](files, user))
+        if entries[-1] not in entries[:-1]:
+            files.put("kubeconfig", files.config(url, entries[-1]))
+
+    async def scenario() -> None:
+        async with scripted(serving, files.tls()) as server:
+
+            async def renew_when_refused() -> None:
+                refusals = len(serving.callers) + 4
+                while renewed == "after the restart" and len(serving.callers) < refusals:  # noqa: ASYNC110
+                    await asyncio.sleep(0.001)
+                log_in(server.url, "new")
+
+            async def lead(running: Process) -> None:
+                runs.append(serving.callers[-1])
+                if len(runs) > 1:
+                    return
+                serving.wanted = "new"
+                renewal = group.create_task(renew_when_refused())
+                if renewed == "before the restart":
+                    await renewal
+                    with suppress(Unauthorized):
+                        await get(running.gateway)
+                    await get(running.gateway)
+                raise LeadershipLost("the Lease is lost")
+
+            log_in(server.url, "old")
+            async with asyncio.timeout(20), asyncio.TaskGroup() as group:
+                await process._until_signal(lead, _options(files.kubeconfig), None, restart=True)
+
+    run(scenario())
+    assert runs == ["old", "new"]
+    assert serving.callers == sorted(serving.callers, reverse=True), "it has gone back to the old one"
+
+
+def _options(kubeconfig: Path) -> ProcessOptions:
+    cluster = ClusterAccess(kubeconfig=str(kubeconfig))
+    return ProcessOptions(
+        cluster=cluster,
+        log_level="info",
+        log_format="text",
+        metrics_port=None,
+        health_port=None,
+        bind_address="",
+    )

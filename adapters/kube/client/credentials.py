@@ -10,7 +10,7 @@ import contextlib
 import logging
 import ssl
 import time
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final, Self
@@ -26,6 +26,8 @@ from fivespot.core.text import is_one_word
 
 _LOG: Final = logging.getLogger(__name__)
 
+_CHECK_INTERVAL: Final = 10.0
+"""Seconds between checks of the kubeconfig's files. Certificates are renewed long before they expire."""
 _REREAD: Final = 10.0
 """Seconds until a token file is read again; the kubelet replaces it long before the old token expires."""
 
@@ -145,6 +147,43 @@ class Credentials:
             _LOG.warning("the kubeconfig's exec plugin failed; keeping the previous credentials: %s", error)
             return self.token.current()
         return self._issued.token or None
+
+
+class NewestCredentials:
+    """The credentials that all clients of one account share. So a new client never goes back to older ones.
+
+    `reload` reads the kubeconfig again. Without it, the credentials never change.
+    """
+
+    def __init__(
+        self, first: Credentials, reload: Callable[[], Awaitable[Credentials]] | None = None
+    ) -> None:
+        self.current = first
+        self._reload = reload
+        self._reloading = asyncio.Lock()
+        self._check_at = time.monotonic() + _CHECK_INTERVAL
+
+    def doubt(self) -> None:
+        """Check the files at the next request: the server has refused the credentials."""
+        self._check_at = 0.0
+
+    async def checked(self) -> Credentials:
+        """Return the credentials for the next request: new ones if their files have changed."""
+        if self._reload is None or time.monotonic() < self._check_at:
+            return self.current
+        async with self._reloading:
+            if time.monotonic() < self._check_at:
+                return self.current
+            self._check_at = time.monotonic() + _CHECK_INTERVAL
+            if self.current.outdated():
+                try:
+                    self.current = await self._reload()
+                except NoCluster as error:
+                    # The file is probably being written. The next check follows in a few seconds.
+                    _LOG.warning("the new credentials cannot be used; keeping the previous ones: %s", error)
+                else:
+                    _LOG.info("the credentials have changed; using the new ones")
+        return self.current
 
 
 async def _run(plugin: Plugin) -> Issued:

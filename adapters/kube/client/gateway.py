@@ -6,11 +6,10 @@ DELETE when a reused connection drops, follow redirects, and end a watch after f
 
 import asyncio
 import contextlib
-import logging
 import socket
 import time
 import weakref
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
+from collections.abc import AsyncIterator, Mapping
 from pathlib import Path
 from typing import Any, Final, Self
 
@@ -20,7 +19,7 @@ from fivespot._version import VERSION
 from fivespot.adapters.kube.client.config.context import ContextChoice, find_context, pod_context, resolve
 from fivespot.adapters.kube.client.config.files import Entry, Merged
 from fivespot.adapters.kube.client.config.tunnel import is_socks
-from fivespot.adapters.kube.client.credentials import Credentials, Token
+from fivespot.adapters.kube.client.credentials import Credentials, NewestCredentials, Token
 from fivespot.adapters.kube.client.errors import NoCluster
 from fivespot.adapters.kube.client.http import (
     Answered,
@@ -37,8 +36,6 @@ from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.proxied import NameCheck, refuse_local
 from fivespot.adapters.kube.client.service_account import SERVICE_ACCOUNT, in_cluster
 from fivespot.adapters.kube.client.socks import SocksConnector
-
-_LOG: Final = logging.getLogger(__name__)
 
 IN_FLIGHT: Final = 8
 """The limit on requests in flight (`InFlight`). With 16, a real API server does no more work than with 8."""
@@ -57,8 +54,6 @@ TCP_KEEPALIVE is the name of TCP_KEEPIDLE on macOS.
 """
 _TURNS_TO_CLOSE: Final = 10
 """Loop turns that asyncio may need to close a TLS connection whose socket is shut down. It needs 3."""
-_LOOK_SECONDS: Final = 10.0
-"""Seconds between checks of the kubeconfig's files. Certificates are renewed long before they expire."""
 _UNAUTHORIZED: Final = 401
 
 
@@ -78,11 +73,11 @@ class Gateway(Operations):
 
     def __init__(
         self,
-        connection: "_Connection",
+        credentials: NewestCredentials,
         *,
         in_flight: int,
         bound: int,
-        renew: "Callable[[], Awaitable[_Connection]] | None" = None,
+        allow_local: bool = True,
         fence: Fence = unfenced,
         answered: Answered = uncounted,
         slow_after: float | None = None,
@@ -90,14 +85,13 @@ class Gateway(Operations):
         self.fence = fence
         self.answered = answered
         self._heard_at = float("-inf")
-        self._connection = connection
-        self._renew = renew
-        self._renewing = asyncio.Lock()
-        self._look_at = time.monotonic() + _LOOK_SECONDS
+        self._credentials = credentials
+        self._connection = _Connection(credentials.current, allow_local=allow_local)
         self._closed = False
-        self.server = connection.credentials.context.server
-        self.namespace = connection.credentials.context.namespace
-        self.label = str(connection.credentials.context)
+        context = credentials.current.context
+        self.server = context.server
+        self.namespace = context.namespace
+        self.label = str(context)
         shared: dict[str, Any] = {
             "bound": bound,
             "server": self.server,
@@ -144,13 +138,12 @@ class Gateway(Operations):
         # `kubectl config use-context` must not lead a running command to another cluster.
         same = ContextChoice(first.name, acting_as, groups)
 
-        async def renewed() -> _Connection:
+        async def reload() -> Credentials:
             chosen = pod_context(pod, same) if pod and not first.name else find_context(path, same, None)
-            return _Connection(await Credentials.load(chosen))
+            return await Credentials.load(chosen)
 
-        return cls(
-            _Connection(await Credentials.load(first)), in_flight=in_flight, bound=ANSWER_BYTES, renew=renewed
-        )
+        credentials = NewestCredentials(await Credentials.load(first), reload)
+        return cls(credentials, in_flight=in_flight, bound=ANSWER_BYTES)
 
     @classmethod
     async def from_kubeconfig(
@@ -179,7 +172,8 @@ class Gateway(Operations):
             remedy = "certificate, key and authority must be readable, and match"
             raise KubeconfigRejected("", remedy) from error
         return cls(
-            _Connection(credentials, allow_local=allow_local),
+            NewestCredentials(credentials),
+            allow_local=allow_local,
             in_flight=IN_FLIGHT,
             bound=CHILD_ANSWER_BYTES,
             fence=fence,
@@ -190,10 +184,10 @@ class Gateway(Operations):
     def second_client(self, *, slow_after: float | None = None) -> Self:
         """Return a client for the same cluster and account, with its own connections and slots."""
         return type(self)(
-            _Connection(self._connection.credentials, allow_local=self._connection.allow_local),
+            self._credentials,
+            allow_local=self._connection.allow_local,
             in_flight=IN_FLIGHT,
             bound=ANSWER_BYTES,
-            renew=self._renew,
             fence=self._fence,
             answered=self.answered,
             slow_after=slow_after,
@@ -229,8 +223,7 @@ class Gateway(Operations):
 
     def _report(self, verb: str, code: int) -> None:
         if code == _UNAUTHORIZED:
-            # The credentials may have been replaced: check their files at the next request.
-            self._look_at = 0.0
+            self._credentials.doubt()
         self.answered(verb, code)
 
     def _heard(self) -> None:
@@ -269,25 +262,11 @@ class Gateway(Operations):
 
         Requests and watches that are in flight continue on the old connection.
         """
-        if self._renew is None or time.monotonic() < self._look_at:
-            return self._connection
-        async with self._renewing:
-            if time.monotonic() < self._look_at:
-                return self._connection
-            self._look_at = time.monotonic() + _LOOK_SECONDS
-            if self._connection.credentials.outdated():
-                try:
-                    new = await self._renew()
-                except NoCluster as error:
-                    # The file is probably being written. The next check follows in a few seconds.
-                    _LOG.warning("the new credentials cannot be used; keeping the previous ones: %s", error)
-                else:
-                    if self._closed:
-                        await new.close()
-                        return self._connection
-                    _LOG.info("the credentials have changed; using the new ones")
-                    before, self._connection = self._connection, new
-                    await before.retire()
+        credentials = await self._credentials.checked()
+        before = self._connection
+        if credentials is not before.credentials and not self._closed:
+            self._connection = _Connection(credentials, allow_local=before.allow_local)
+            await before.retire()
         return self._connection
 
 
