@@ -2,6 +2,7 @@
 
 A machine is the stored object here, with its `managedFields`. We cannot read its manifest, but each apply
 leaves evidence of it. Owning a field by an update is none: the creator of an object also owns its defaults.
+A HelmRelease of Flux corrects drift also without an apply, so its update means that it may undo a change.
 """
 
 import json
@@ -15,10 +16,11 @@ from fivespot.core.names import REPLACED_VALUES
 from fivespot.core.tools.views.apply_patch import last_applied
 
 _FLUX: Final = "kustomize-controller"
+_HELM_RELEASE: Final = "helm-controller"
 _ARGO_CD: Final = "argocd-controller"
 _TOOLS: Final = {
     _FLUX: "Flux",
-    "helm-controller": "Flux",
+    _HELM_RELEASE: "Flux",
     _ARGO_CD: "Argo CD",
     "helm": "Helm",
     "kubectl": "kubectl apply",
@@ -62,6 +64,8 @@ def undone_by(machine: Mapping[str, Any], change: FieldChange) -> dict[str, obje
         values.setdefault(_ARGO_CD if by_argo else "kubectl", value)
     if _is_skipped_by_flux(machine):
         values.pop(_FLUX, None)
+    if _HELM_RELEASE not in _appliers(machine):
+        values.pop(_HELM_RELEASE, None)
     return {
         _TOOLS.get(manager, f"the field manager {manager}"): value
         for manager, value in values.items()
@@ -72,6 +76,11 @@ def undone_by(machine: Mapping[str, Any], change: FieldChange) -> dict[str, obje
 def undo_warning(machine: Mapping[str, Any], change: FieldChange, meanwhile: str = "") -> str:
     """Return who will undo the change and what would last, without the sentence's subject; else empty."""
     if not (tools := undone_by(machine, change)):
+        if _may_be_drift(machine, change):
+            return (
+                f"has {change.field} from a HelmRelease of Flux. If its chart sets the field, "
+                "Flux may undo this change as drift. To make the change last, remove that line from the chart"
+            )
         unknown = (
             f"has {change.field} from an edit with kubectl, which hides whether its manifest has the field. "
             "If it has, remove that line, or the next apply may undo this change"
@@ -114,6 +123,12 @@ def needs_ownership(machine: Mapping[str, Any], change: FieldChange) -> bool:
     )
 
 
+def _may_be_drift(machine: Mapping[str, Any], change: FieldChange) -> bool:
+    """Whether a HelmRelease has written another value. That may have been only the default of the field."""
+    written = _applied(machine, change).get(_HELM_RELEASE)
+    return written is not None and written["value"] != change.value
+
+
 def _hides_manifest(machine: Mapping[str, Any], change: FieldChange) -> bool:
     """Whether an edit by hand has taken the field, so that nothing shows if an applied manifest has it."""
     edited = any(
@@ -136,11 +151,17 @@ def _appliers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
     }
 
 
+def _writers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
+    """Return the entries of the appliers, and that of a HelmRelease that writes by updates."""
+    entries = {text_of(it, "manager"): it for it in edits(part(machine, "metadata"))}
+    return {name: it for name, it in entries.items() if name == _HELM_RELEASE} | _appliers(machine)
+
+
 def _applied(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapping[str, Any]]:
-    """Return `value` and `time` for each manager whose last server-side apply had the field."""
+    """Return `value` and `time` for each manager whose last write had the field."""
     return _recorded(machine, change) | {
         manager: {"value": value_at(machine, *change.path), "time": entry.get("time")}
-        for manager, entry in _appliers(machine).items()
+        for manager, entry in _writers(machine).items()
         if _owns(entry, change)
     }
 
@@ -150,7 +171,7 @@ def _recorded(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapp
     records = part(_records(machine), change.field)
     return {
         manager: record
-        for manager, entry in _appliers(machine).items()
+        for manager, entry in _writers(machine).items()
         if "value" in (record := part(records, manager)) and record.get("time") == entry.get("time")
     }
 

@@ -81,3 +81,15 @@ def test_advice_names_no_command_that_is_undone_too():
     both = machine(annotations={OVERRIDE: "on"})
     assert "kill-switch a" in lasting_way_out(with_last_applied(both | {"spec": {}}), "a")
     assert lasting_way_out(with_last_applied(both), "a") == ""
+
+
+def test_helm_release_may_undo_what_it_has_written():
+    written = machine(entry("helm-controller", "Update"))
+    taken = machine(
+        entry("helm-controller", "Update", "schedule"), on=True, annotations=evidence_annotation(written, ON)
+    )
+    for stored in (written, taken):
+        assert ("Flux may undo" in undo_warning(stored, ON), undo_warning(stored, OFF)) == (True, "")
+    assert "will undo" in undo_warning(machine(entry("helm-controller")), ON)
+    for spared in (entry("helm", "Update"), entry("helm-controller", "Update", "schedule")):
+        assert undo_warning(machine(spared), ON) == ""
