@@ -67,12 +67,23 @@ class Answers:
         self._daemon.flush()
         return answer
 
+    def _with_commands(self, answer: Answer, loan: Loan) -> Answer:
+        """Add how to end the pods by hand, after all other lines: a script may read those by position."""
+        if not loan.is_unanswered_too_long:
+            return answer
+        from fivespot.adapters.node import kubelet  # noqa: PLC0415 - saves memory in `run`
+        from fivespot.core.agent.owner.ending_pods import ending_lines  # noqa: PLC0415
+
+        commands = ending_lines(kubelet.host_processes(self._procfs), kubelet.enabled_service())
+        return Answer(answer.ok, [*answer.lines, *commands])
+
     def _encoded(self, question: bytes, caller: Caller) -> bytes:
         return json.dumps(self.answer(question, caller)).encode()
 
     def _status(self) -> Answer:
         loan = self._loan_after(StatusAsked())
-        return Answer(ok=True, lines=status_of(self._store.state, self._store.clocks(), loan))
+        lines = status_of(self._store.state, self._store.clocks(), loan)
+        return self._with_commands(Answer(ok=True, lines=lines), loan)
 
     def _change(self, question: bytes, caller: Caller) -> Answer:
         verb, _, seconds = question.partition(b" ")
@@ -90,7 +101,8 @@ class Answers:
             self._telemetry.log("warning", f"refused {_COMMANDS[verb]}: {refused}", uid=caller.uid)
             return Answer(ok=False, lines=[refused])
         if question == REQUEST:
-            return by_hand.answer_to_request(self._loan_after(HostRequested(caller.uid)))
+            loan = self._loan_after(HostRequested(caller.uid))
+            return self._with_commands(by_hand.answer_to_request(loan), loan)
         return self._cancel(asker, group) if question == CANCEL else self._keep(until, asker, group)
 
     def _cancel(self, asker: Asker, group: str) -> Answer:
@@ -111,7 +123,7 @@ class Answers:
         if by_hand.has_nothing_to_keep(loan, was_kept=was_kept):
             self._store.send(KeepRequested(CANCELLED, asker))
             loan = attrs.evolve(loan, waiting_until=None)
-        return by_hand.answer_to_until(loan)
+        return self._with_commands(by_hand.answer_to_until(loan), loan)
 
     def _request_keep(self, until: datetime, asker: Asker) -> tuple[int | None, Loan]:
         """Return the uid of the user who overrules this request, if any, and the loan after it."""

@@ -48,6 +48,7 @@ def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernet
         problem=known.problem or ("" if is_fresh(state, asked_at) else "the cluster does not answer"),
         match=state.requests.shown,
         undelivered=bool(state.requests.waiting),
+        undelivered_for=max((clocks.uptime - it.uptime for it in state.requests.waiting), default=0.0),
         just_requested=asked_at - state.requests.written_at < _JUST_NOW,
         waiting_until=_waiting_until(state, clocks),
         was_delivered=keep is not None and bool(keep.node_uid),

@@ -2,14 +2,18 @@
 
 from pathlib import Path
 
+import pytest
+
 from fivespot.agent.daemon.desk_user import DeskUser
 from fivespot.core.instant import format_instant
 from fivespot.core.names import AGENT_LABEL, KEPT_UNTIL, RECLAIM_REASON
 from fivespot.core.protocol.request import KEEP_REASON
+from tests.adapters.node.started import fake_process
 from tests.agent.nodes import NO_NODE, Scene, run
 from tests.agent.stepped import STEAM
 from tests.agent.test_away import MORNING
 from tests.agent.test_closed_node import close, lend
+from tests.core.agent.corpus import SYSTEMD_POD
 from tests.support.faultyapi.faults import Answer
 from tests.support.logind_replay import Logind
 
@@ -131,3 +135,26 @@ def test_end_that_was_just_removed_overrules_no_user(tmp_path: Path, logind: Log
 def test_silent_logind_names_no_user(logind: Logind) -> None:
     logind.hangs = True
     assert DeskUser().has_uid(logind.uid, 0.01) is None
+
+
+@pytest.mark.parametrize("is_offline", [False, True])
+def test_request_without_an_answer_gets_commands(tmp_path: Path, is_offline: bool) -> None:
+    processes = tmp_path / "processes"
+    fake_process(processes, 5, comm=b"sh", cgroup=SYSTEMD_POD)
+    # The first is a user's program in the service of cron.
+    for pid, service, uid in ((6, b"cron", 1000), (7, b"k3s-agent", 0)):
+        fake_process(processes, pid, comm=b"k3s-agent", cgroup=b"0::/system.slice/%s.service\n" % service)
+        (processes / f"{pid}/status").write_text(f"Name:\tk3s-agent\nUid:\t{uid}\t{uid}\t{uid}\t{uid}\n")
+
+    async def story(scene: Scene) -> None:
+        lend(scene, 3600)
+        await scene.ask("status")
+        if is_offline:
+            scene.api.faults.add(Answer(503), times=None)
+        for _ in range(2):
+            assert "sudo" not in (await scene.ask("request"))[1]
+            scene.stepped.clock.advance(31)
+        for question in ("status", "request", KEEP):
+            await says(scene, question, "  sudo systemctl stop k3s-agent.service\n  sudo systemctl kill")
+
+    run(story, tmp_path)

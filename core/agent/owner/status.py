@@ -41,6 +41,8 @@ _UNSTOPPABLE: Final = {
 }
 _ANSWER: Final = timedelta(seconds=15)
 """A request that is older should have had an answer."""
+_GIVE_UP: Final = timedelta(minutes=1)
+"""After this, the owner is told how to end the pods by hand. A standby would have taken over by then."""
 
 
 @attrs.frozen(kw_only=True)
@@ -54,6 +56,7 @@ class Loan:
         problem: why `node` may be wrong now; empty if it was just read.
         match: the cause of the request, else the last match.
         undelivered: whether a match has yet to reach the Node.
+        undelivered_for: the age of the oldest such match, in seconds.
         just_requested: whether the agent has written a request in the last seconds. It may be obeyed already.
         waiting_until: the end of a `request --until` that has yet to reach the Node.
         was_delivered, refused: whether a Node has had that end before, and whether the cluster forbids it.
@@ -72,6 +75,7 @@ class Loan:
     problem: str = ""
     match: Match | None = None
     undelivered: bool = False
+    undelivered_for: float = 0.0
     just_requested: bool = False
     waiting_until: datetime | None = None
     was_delivered: bool = False
@@ -129,6 +133,33 @@ class Loan:
         """When the request on the Node was made, if the machine should be back by now."""
         since = self.node.requested_at if self.node is not None and self.node.requested else None
         return since if since is not None and self.at - since > _ANSWER else None
+
+    @property
+    def is_requested(self) -> bool:
+        """Whether the Node has a request, and pods that it would end."""
+        return self.node is not None and self.node.requested and not self.is_idle
+
+    @property
+    def is_under_way(self) -> bool:
+        """Whether the cordon shows that the controller has begun to obey the request."""
+        if self.node is None or self.is_unmanaged:
+            return False
+        # A drain or an administrator may have set the cordon. An answer closes a plain Node in seconds.
+        is_ignored = self.node.is_plain and self.overdue_since is not None
+        return self.node.cordoned and not self.is_closed and not is_ignored
+
+    @property
+    def awaits_delivery(self) -> bool:
+        """Whether a match has not reached the Node, and pods may run."""
+        return self.undelivered and bool(self.problem or not (self.is_closed and self.is_idle))
+
+    @property
+    def is_unanswered_too_long(self) -> bool:
+        """Whether a request has waited for a minute. A controller may also have stopped after its cordon."""
+        if self.is_requested:
+            since = self.overdue_since
+            return since is not None and self.at - since >= _GIVE_UP
+        return self.awaits_delivery and self.undelivered_for >= _GIVE_UP.total_seconds()
 
 
 def status_lines(
@@ -232,14 +263,12 @@ def keep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
 
 def request_state(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     """Yield how far a request to give the machine back is."""
-    if loan.node is not None and loan.node.requested and not loan.is_idle:
+    if loan.node is not None and loan.is_requested:
         asked = f"The request to give it back ({one_line(loan.node.reason, 100) or 'no reason'})"
         since = f" It was made on {_shown(at, zone)}." if (at := loan.overdue_since) else ""
-        # A drain or an administrator may have set the cordon. An answer closes a plain Node in seconds.
-        is_ignored = loan.node.is_plain and loan.overdue_since is not None
         if loan.is_unmanaged:
             yield f"{asked} is unanswered.{since}"
-        elif loan.node.cordoned and not loan.is_closed and not is_ignored:
+        elif loan.is_under_way:
             yield (
                 f"{asked} is under way: the cluster starts no more work here, "
                 f"but the machine has not left yet.{since}"
@@ -247,7 +276,7 @@ def request_state(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
         else:
             yield f"{asked} is unanswered. An answer should take only seconds.{since}"
         yield LAST_RESORT
-    elif loan.undelivered and (loan.problem or not (loan.is_closed and loan.is_idle)):
+    elif loan.awaits_delivery:
         yield f"The request to give it back is unanswered: it has not reached the cluster. {_TRYING}"
         yield LAST_RESORT
     elif loan.runs_kubernetes:

@@ -1,0 +1,35 @@
+"""Reads where the kubelet and the pods of a host run. `core.agent.owner.ending_pods` has the rules."""
+
+import re
+from pathlib import Path
+from typing import Final
+
+from fivespot.adapters.node.proc_files import ProcessFiles
+from fivespot.adapters.node.procfs import Procfs
+from fivespot.adapters.node.workers import call
+from fivespot.core.agent.matching.process import DEAD
+from fivespot.core.agent.owner.ending_pods import HostProcess
+from fivespot.core.distributions import DISTRIBUTIONS, KUBELET_PROCESSES
+
+_ENABLED: Final = Path("/etc/systemd/system/multi-user.target.wants")
+_OF_ROOT: Final = re.compile(rb"^Uid:\s+0\s", re.MULTILINE)
+
+
+def host_processes(procfs: Procfs) -> list[HostProcess]:
+    """Return the processes that have not ended. This reads no command line."""
+
+    def read(files: ProcessFiles) -> HostProcess | None:
+        stat = files.stat_or_none()
+        if stat is None or stat.state in DEAD:
+            return None
+        # Any user can give a program the name of a kubelet, also in a service such as cron.
+        is_kubelet = stat.comm in KUBELET_PROCESSES and bool(_OF_ROOT.search(files.content("status") or b""))
+        return HostProcess(files.content("cgroup") or b"", is_kubelet)
+
+    return call(lambda: [found for pid in procfs.pids() if (found := read(ProcessFiles(procfs.root, pid)))])
+
+
+def enabled_service() -> str:
+    """Return the kubelet's unit that starts at a boot; empty if no known one does."""
+    services = (each.service for each in DISTRIBUTIONS if each.service)
+    return next((name for name in services if (_ENABLED / name).is_symlink()), "")

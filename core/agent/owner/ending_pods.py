@@ -1,0 +1,106 @@
+"""The commands with which an owner ends the pods if no controller answers. The agent only prints them.
+
+They follow from the control groups of the host's processes. A name goes into a command only if it has no
+character that a shell would interpret.
+"""
+
+import re
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
+
+from fivespot.core.agent.matching.process import is_pod_cgroup
+
+_SERVICE: Final = re.compile(r"(?:/[\w.-]+\.slice)+/(\w[\w.-]*\.service)(?:/.*)?", re.ASCII)
+_PODS_GROUP: Final = re.compile(r"(?:/\w[\w.-]*)*?/(?:\w[\w.-]*-)?kubepods(?:\.slice)?(?=/)", re.ASCII)
+_MOUNT: Final = "/sys/fs/cgroup"
+
+
+class HostProcess(NamedTuple):
+    """A running process: the text of /proc/PID/cgroup, and whether it is a kubelet that root has started."""
+
+    cgroup: bytes
+    is_kubelet: bool = False
+
+
+class _Group(NamedTuple):
+    """A control group: the folder of its hierarchy, and its path there."""
+
+    mount: str
+    path: str
+
+    @property
+    def top(self) -> str:
+        return self.path.split("/")[1]
+
+
+def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list[str]:
+    """Return the commands that end the pods, and the one that undoes that; none without a known service.
+
+    `enabled_service` is the kubelet's unit that starts at a boot, or empty. It counts if no kubelet runs.
+    """
+    running = next(_kubelet_services(processes), "")
+    service = running or enabled_service
+    if not service:
+        return []
+    groups = _groups_of_pods(processes)
+    undo = [
+        "Tell your IT department. When you no longer need the machine, restart it, or type:",
+        f"  sudo systemctl start {service}",
+    ]
+    if not groups and any(is_pod_cgroup(it.cgroup) for it in processes):
+        # The kubelet's pods may be among these, and to stop only the kubelet would end none.
+        return [] if running else [f"{service} is stopped.", *undo]
+    if not groups and not running:
+        return [f"{service} is stopped, and no pod runs, so the machine is yours.", *undo]
+    return [
+        "To end the other people's work yourself, type this. Your own programs and containers go on:",
+        f"  sudo systemctl stop {service}",
+        *(f"  {_kill_command(group)}" for group in groups),
+        *undo,
+    ]
+
+
+def _kill_command(group: _Group) -> str:
+    if group.path.endswith(".slice"):
+        return f"sudo systemctl kill --signal=KILL {group.path.rpartition('/')[2]}"
+    return f"grep -rh --include=cgroup.procs . {group.mount}{group.path} | xargs sudo kill -KILL"
+
+
+def _kubelet_services(processes: Sequence[HostProcess]) -> Iterator[str]:
+    """Yield the unit of each kubelet. One in a container, as with kind or k3d, has no unit of the host."""
+    for process in processes:
+        if process.is_kubelet:
+            paths = _paths(process.cgroup)
+            named = paths.get("name=systemd", "/")
+            if found := _SERVICE.fullmatch(paths.get("", "") if named == "/" else named):
+                yield found[1]
+
+
+def _groups_of_pods(processes: Sequence[HostProcess]) -> list[_Group]:
+    """Return the groups that have all pods of the host's kubelet.
+
+    That is `kubepods`, also below a `cgroupRoot`. The owner's kind or minikube has such a group, too, but
+    below one with other processes, such as `system.slice` or `docker`.
+    """
+    of_pods: set[_Group] = set()
+    shared: set[str] = set()
+    for process in processes:
+        group = _group_of(process.cgroup)
+        if found := _PODS_GROUP.match(group.path):
+            of_pods.add(_Group(group.mount, found[0]))
+        else:
+            shared.add(group.top)
+    return sorted(it for it in of_pods if it.path.count("/") == 1 or it.top not in shared)
+
+
+def _group_of(cgroup: bytes) -> _Group:
+    paths = _paths(cgroup)
+    if "memory" in paths:
+        return _Group(f"{_MOUNT}/memory", paths["memory"])
+    return _Group(_MOUNT, paths.get("", "/"))
+
+
+def _paths(cgroup: bytes) -> dict[str, str]:
+    """Return the path in each hierarchy, by its controllers. Those of cgroup v2 are the empty text."""
+    lines = (line.split(":", 2) for line in cgroup.decode(errors="replace").split("\n"))
+    return {fields[1]: fields[2] for fields in lines if fields[2:] and fields[2].startswith("/")}

@@ -1,0 +1,100 @@
+"""The commands that end the pods by hand. tests/live/test_ending_pods_by_hand.py types them."""
+
+import attrs
+import pytest
+
+from fivespot.core.agent.owner.ending_pods import HostProcess, ending_lines
+from tests.core.agent.corpus import CGROUPFS_POD, CONTAINER, DOCKER, POD_UID, PODMAN, SESSION, SYSTEMD_POD
+from tests.core.agent.owner.test_presence import CLOSED
+from tests.core.agent.owner.test_status import BUSY, JOINED, LENT, loan, requested
+
+STOP, START = "sudo systemctl stop kubelet.service", "sudo systemctl start kubelet.service"
+POD = f"pod{POD_UID}/{CONTAINER}"
+
+
+def inside(path: str, *, is_kubelet: bool = False) -> HostProcess:
+    return HostProcess(f"0::{path}\n".encode(), is_kubelet)
+
+
+KUBELET = inside("/system.slice/kubelet.service", is_kubelet=True)
+KIND = f"/system.slice/docker-{CONTAINER}.scope"
+OWNERS = [
+    *map(HostProcess, (SESSION, DOCKER, PODMAN, b"")),
+    inside(f"{KIND}/kubelet.slice/kubelet.service", is_kubelet=True),
+    inside(f"{KIND}/kubelet.slice/kubelet-kubepods.slice/{POD}"),
+    inside(f"/docker/{CONTAINER}/k3s", is_kubelet=True),
+    inside(f"/docker/{CONTAINER}/kubepods/{POD}"),
+    inside("/user.slice/user-1000.slice/user@1000.service/k3s-agent.service", is_kubelet=True),
+]
+"""A desktop, Docker, Podman, and clusters of kind and k3d."""
+
+
+def commands(*processes: HostProcess, enabled: str = "") -> list[str]:
+    return [line.strip() for line in ending_lines(processes, enabled) if line.startswith("  ")]
+
+
+def kill_in(folder: str) -> str:
+    return f"grep -rh --include=cgroup.procs . /sys/fs/cgroup/{folder} | xargs sudo kill -KILL"
+
+
+@pytest.mark.parametrize(
+    ("pod", "kill"),
+    [
+        (HostProcess(SYSTEMD_POD), "sudo systemctl kill --signal=KILL kubepods.slice"),
+        (inside(f"/kubepods/burstable/{POD}"), kill_in("kubepods")),
+        (HostProcess(CGROUPFS_POD), kill_in("memory/kubepods")),
+        (inside(f"/lab/kubepods/{POD}"), kill_in("lab/kubepods")),
+        (
+            inside(f"/lab.slice/lab-kubepods.slice/{POD}"),
+            "sudo systemctl kill --signal=KILL lab-kubepods.slice",
+        ),
+        (inside(f"/kubepods/{POD}/kubepods/{POD}"), kill_in("kubepods")),
+    ],
+    ids=["systemd", "cgroupfs", "cgroup v1", "cgroupRoot", "cgroupRoot with systemd", "a cluster in a pod"],
+)
+def test_commands_end_the_pods_and_spare_the_owner(pod, kill):
+    assert commands(*OWNERS, KUBELET, pod, pod) == [STOP, kill, START]
+
+
+def test_service_is_that_of_the_running_kubelet():
+    v1 = HostProcess(b"4:memory:/k3s\n1:name=systemd:/system.slice/k3s-lab.service\n0::/\n", is_kubelet=True)
+    assert commands(v1, enabled="kubelet.service")[0] == "sudo systemctl stop k3s-lab.service"
+
+
+def test_stopped_kubelet_leaves_the_remaining_commands():
+    assert len(commands(HostProcess(SYSTEMD_POD), enabled="kubelet.service")) == 3
+    for others, is_yours in (([], True), (OWNERS, False)):
+        assert commands(*others, enabled="kubelet.service") == [START]
+        assert ("is yours" in ending_lines(others, "kubelet.service")[0]) is is_yours
+
+
+@pytest.mark.parametrize(
+    "processes",
+    [
+        [*OWNERS, HostProcess(SYSTEMD_POD)],
+        [inside("/system.slice/a;reboot;.service", is_kubelet=True), HostProcess(SYSTEMD_POD)],
+        [KUBELET, inside(f"/$(reboot)/kubepods/{POD}")],
+        [KUBELET, inside(f"/system.slice/kubepods/{POD}")],
+    ],
+    ids=["no service", "a strange service", "a strange group", "a shared group"],
+)
+def test_no_command_is_guessed(processes):
+    assert ending_lines(processes, "") == []
+
+
+@pytest.mark.parametrize(
+    ("state", "expected"),
+    [
+        (loan(requested(LENT, 59)), False),
+        (loan(requested(LENT, 60)), True),
+        (loan(requested(BUSY, 60)), True),
+        (loan(requested(attrs.evolve(JOINED, cordoned=True), 60)), True),
+        (loan(requested(CLOSED, 60)), False),
+        (loan(LENT), False),
+        (loan(LENT, problem="x", undelivered=True, undelivered_for=59), False),
+        (loan(LENT, problem="x", undelivered=True, undelivered_for=60), True),
+        (loan(CLOSED, undelivered=True, undelivered_for=60), False),
+    ],
+)
+def test_commands_are_due_after_a_minute(state, expected):
+    assert state.is_unanswered_too_long is expected
