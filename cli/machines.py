@@ -10,24 +10,25 @@ import click
 
 from fivespot.adapters.options import F, with_options
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.instants import follow_clock, present
 from fivespot.cli.options.selection import require_one_scope, selection_options
 from fivespot.cli.output import echo_json, echo_remarks, output_option
 from fivespot.cli.terminal import progress
-from fivespot.cli.views.words import name_ranges
+from fivespot.cli.views.words import name_ranges, outages_as_json, warn_of_outages
 from fivespot.core.bodies import name_of
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
+from fivespot.core.names import LEADER_LEASE
 from fivespot.core.text import counted
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.machine_changes import owner_rule, why_overruled
+from fivespot.core.tools.outages import Outages, node_outage
 from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
-
-BY_HAND: Final = "to give a host back by hand, see docs/runbook.md#fivespotlenthostoutofreach"
 
 confirm_option: Final = click.option(
     "--yes",
@@ -43,7 +44,10 @@ def change_options(command: F) -> F:
     everything = click.option("--all", "everything", is_flag=True, help=text)
     dry_run = click.option("--dry-run", is_flag=True, help="Only show what would change.  [default: no]")
     output = output_option("text", "json")
-    return with_options(command, everything, selection_options(), dry_run, output, cluster_and_user_options)
+    leases = lease_options(LEADER_LEASE)
+    return with_options(
+        command, everything, selection_options(), dry_run, output, cluster_and_user_options, leases
+    )
 
 
 @attrs.frozen
@@ -52,7 +56,8 @@ class MachineResult:
 
     `told` is the error, or else a sentence without its subject, the machine. `note` has no subject either.
     It says what the command replaces or keeps, and is for standard error: scripts read the `message`.
-    `warning`, in the same form, says that another tool will undo the change.
+    `warning`, in the same form, says that another tool will undo the change, or that the controller cannot
+    act on the Node. `told_if_blocked` replaces a `told` that would be false in an outage.
     """
 
     machine: str
@@ -61,11 +66,20 @@ class MachineResult:
     details: Mapping[str, Any] = attrs.field(factory=dict)
     note: str = ""
     warning: str = ""
+    told_if_blocked: str = ""
 
     @property
     def message(self) -> str:
         """The whole sentence."""
         return self.told if self.result == "failed" else _sentence([self.machine], self.told)
+
+
+@attrs.frozen
+class Outcomes:
+    """The result for each machine, and what has stopped in their cluster."""
+
+    results: list[MachineResult]
+    outages: Outages
 
 
 def require_one_way(selection: Selection, *, everything: bool) -> None:
@@ -101,24 +115,30 @@ async def change_chosen(
     selection: Selection,
     doing: str,
     change: Callable[["Gateway", MachineView, Mapping[str, Any]], Awaitable[MachineResult]],
+    lease: tuple[str, str | None],
     *,
     by_patch: bool = False,
-    afterwards: Callable[["Gateway"], Awaitable[None]] | None = None,
-) -> list[MachineResult]:
-    """Connect, and call `change` with each chosen machine and its stored object. Then call `afterwards`."""
+) -> Outcomes:
+    """Connect, and call `change` with each chosen machine and its stored object."""
     async with await cluster.connect(announce=True) as gateway:
         with progress(doing):
             fleet, stored = await chosen_machines(gateway, selection, by_patch=by_patch)
-            outcomes = await change_each(fleet, lambda one: change(gateway, one, stored[one.metadata.key]))
-        if afterwards is not None:
-            await afterwards(gateway)
-        return outcomes
+            return await change_each(
+                gateway, fleet, lambda one: change(gateway, one, stored[one.metadata.key]), lease
+            )
 
 
 async def change_each(
-    fleet: Fleet, change: Callable[[MachineView], Awaitable[MachineResult]]
-) -> list[MachineResult]:
-    """Change all machines. A failure does not stop the others."""
+    gateway: "Gateway",
+    fleet: Fleet,
+    change: Callable[[MachineView], Awaitable[MachineResult]],
+    lease: tuple[str, str | None],
+) -> Outcomes:
+    """Change all machines, and then check whether that takes effect. A failure does not stop the others.
+
+    `lease` has the namespace and the name of the controller's Lease.
+    """
+    from fivespot.adapters.kube.doctor.outages import read_outages  # noqa: PLC0415 - not for --help
 
     async def tried(machine: MachineView) -> MachineResult:
         try:
@@ -129,24 +149,41 @@ async def change_each(
     unreadable = [
         MachineResult(problem.object.split()[-1], "failed", str(problem)) for problem in fleet.problems
     ]
-    return [*await asyncio.gather(*(tried(machine.view) for machine in fleet.machines)), *unreadable]
+    machines = [machine.view for machine in fleet.machines]
+    results = await asyncio.gather(*map(tried, machines))
+    outages = await read_outages(gateway, machines, *lease)
+    checked = (_checked(*each, outages) for each in zip(results, machines, strict=True))
+    return Outcomes([*checked, *unreadable], outages)
 
 
-def report(outcomes: Sequence[MachineResult], selection: Selection, output: str, *, dry_run: bool) -> None:
+def _checked(result: MachineResult, machine: MachineView, outages: Outages) -> MachineResult:
+    """Return the result without the promises that an outage breaks."""
+    if causes := outages.causes(machine):
+        result = attrs.evolve(result, details={**result.details, "outages": causes})
+    if result.told_if_blocked and outages.blocks(machine):
+        result = attrs.evolve(result, told=result.told_if_blocked)
+    outage = node_outage(machine)
+    if outage is None or (result.result == "failed" and outage.why in result.told):
+        return result
+    return attrs.evolve(result, warning=". It also ".join(filter(None, (outage.warning, result.warning))))
+
+
+def report(found: Outcomes, selection: Selection, output: str, *, dry_run: bool) -> None:
     """Print the outcomes. Unchanged machines are only counted, unless the user has named them."""
+    outcomes = found.results
     if output == "json":
         entries = [
             {"machine": one.machine, "result": one.result, "message": one.message, **one.details}
             | ({"warning": _sentence([one.machine], one.warning)} if one.warning else {})
             for one in outcomes
         ]
-        echo_json({"dryRun": dry_run, "machines": entries})
+        echo_json({"dryRun": dry_run, "machines": entries, **outages_as_json(found.outages)})
     else:
         results = ("changed", "unchanged") if selection.names else ("changed",)
         shown = [one for one in outcomes if one.result in results]
         for line in merged_messages(shown) if sys.stdout.isatty() else (one.message for one in shown):
             click.echo(line)
-    echo_notes(outcomes)
+    echo_notes(found)
     for one in outcomes:
         if one.result == "failed":
             click.echo(f"Error: {one.message}", err=True)
@@ -160,13 +197,15 @@ def report(outcomes: Sequence[MachineResult], selection: Selection, output: str,
         )
 
 
-def echo_notes(outcomes: Sequence[MachineResult]) -> None:
-    """Print what will not last, and what the command replaces or keeps."""
+def echo_notes(found: Outcomes) -> None:
+    """Print what has no effect or will not last, and what the command replaces or keeps."""
+    warn_of_outages(found.outages)
+    outcomes = found.results
     notes = [attrs.evolve(one, told=one.note) for one in outcomes if one.note]
     warnings = [attrs.evolve(one, told=one.warning) for one in outcomes if one.warning]
     of_notes, of_warnings = (
-        merged_messages(found) if sys.stderr.isatty() else [one.message for one in found]
-        for found in (notes, warnings)
+        merged_messages(each) if sys.stderr.isatty() else [one.message for one in each]
+        for each in (notes, warnings)
     )
     echo_remarks((f"Note: {line}" for line in of_notes), warnings=of_warnings)
 
@@ -184,16 +223,16 @@ def _sentence(machines: Sequence[str], told: str) -> str:
     return f"{who} in namespace {namespace} {told}"
 
 
-def exit_if_unconfirmed(outcomes: Sequence[MachineResult]) -> None:
+def exit_if_unconfirmed(outcomes: Outcomes) -> None:
     """After a dry run for lack of --yes, end the command with status 1 if a machine would change."""
-    if any(one.result == "changed" for one in outcomes):
+    if any(one.result == "changed" for one in outcomes.results):
         message = "nothing was changed; to end all work on these machines at once, add --yes"
         raise click.ClickException(message)
 
 
-def exit_if_failed(outcomes: Sequence[MachineResult]) -> None:
+def exit_if_failed(outcomes: Outcomes) -> None:
     """End the command with status 1 if a machine has failed."""
-    if any(one.result == "failed" for one in outcomes):
+    if any(one.result == "failed" for one in outcomes.results):
         raise click.exceptions.Exit(1)
 
 

@@ -116,13 +116,13 @@ def command(
             old, new = selected(change.old, change.new, selection)
             begin, until = time_range(start, end, new if new.machines else old, display_tz)
             found = with_first_drains(compare(old, new, begin, until, display_tz), old, new, change.nodes)
-        no_leader = (f"{each.subject}: {each.message}" for each in change.obstacles.no_leader)
+        stopped = (f"{each.subject}: {each.message}" for each in change.obstacles.outages.findings)
         everywhere = (*change.others.machines, *change.new.machines)
         hosts = shared_hosts(everywhere, {each.key for each in new.machines})
         # The reader of a pull request does not see standard error.
         unread = reader_warnings() if output != "text" else ()
         found = attrs.evolve(
-            found, warnings=(*unread, *no_leader, *hosts, *found.warnings), guesses=change.guesses
+            found, warnings=(*unread, *stopped, *hosts, *found.warnings), guesses=change.guesses
         )
         warn_unchecked(change.obstacles.unchecked)
         if kinds := sorted({*change.old.skipped, *change.new.skipped}):

@@ -124,7 +124,7 @@ async def from_cluster(
             old, new = (attrs.evolve(it, providers=(*it.providers, *unchanged)) for it in (old, new))
         obstacles = await read_obstacles(gateway, new.machines, *lease)
         nodes, unread = await read_nodes(gateway, new_nodes(old, new))
-        obstacles = attrs.evolve(obstacles, unchecked=(*obstacles.unchecked, *unread))
+        obstacles = attrs.evolve(obstacles, unread=(*obstacles.unread, *unread))
         others = Fleet()
         try:
             if None not in scopes:
@@ -132,7 +132,7 @@ async def from_cluster(
         except ApiError as error:
             if {each.view.host for each in new.machines} - {each.view.host for each in old.machines}:
                 unknown = warning("hosts of other namespaces", f"could not be checked: {error}", "")
-                obstacles = attrs.evolve(obstacles, unchecked=(*obstacles.unchecked, unknown))
+                obstacles = attrs.evolve(obstacles, unread=(*obstacles.unread, unknown))
         await follow_clock(gateway)
     guesses = tuple(_guesses(preview, old, new, allowed))
     new = new.with_pauses(obstacles.pauses).with_pauses(edited)

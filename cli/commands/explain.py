@@ -10,7 +10,7 @@ import attrs
 import click
 
 from fivespot.cli.fleets import PATH, advice_last, file_options, load_fleet, require_sound
-from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import TIME, ZONE, follow_clock, instant_of, present
@@ -33,6 +33,7 @@ from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, WAKE_UP, events_
 from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.explanation import Explanation, explain
 from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.outages import node_outage
 from fivespot.core.tools.selection import Selection, UnknownMachine, one_called
 from fivespot.core.tools.simulation.unknown_answers import provider_warnings
 from fivespot.core.tools.views.attention import holdups
@@ -60,6 +61,7 @@ if TYPE_CHECKING:
 @cluster_and_user_options
 @group_options
 @lease_options(LEADER_LEASE)
+@local_child_option
 def command(
     selection: Selection,
     paths: tuple[str, ...],
@@ -71,6 +73,7 @@ def command(
     allowed: "AllowedGroups",
     lease_name: str | None,
     lease_namespace: str,
+    allow_local_child: bool,
 ) -> None:
     """Explain why a machine is up or down: which rule decides, and what the controller waits for.
 
@@ -86,7 +89,10 @@ def command(
         if paths:
             fleet, obstacles = load_fleet(paths, allowed), Obstacles()
         else:
-            fleet, obstacles = _from_cluster(cluster, selection, allowed, (lease_namespace, lease_name))
+            lease = (lease_namespace, lease_name)
+            fleet, obstacles = _from_cluster(
+                cluster, selection, allowed, lease, allow_local=allow_local_child
+            )
         require_sound(fleet, paths, "explained")
         try:
             machine = one_called(fleet, selection.full_names()[0])
@@ -103,8 +109,10 @@ def command(
         attrs.evolve(fleet, machines=(machine, *neighbours)), machine.key, when, stored=at is None
     )
     # In files, a missing or old status says nothing about the controller.
-    found = () if paths else (*obstacles.no_leader, *holdups(fleet, present()))
+    found = () if paths else (*obstacles.outages.findings, *holdups(fleet, present()))
     warnings = [one_line(f"{each.subject}: {each.message}") for each in found]
+    if not paths and (outage := node_outage(machine.view)):
+        warnings.append(one_line(f"it {outage.warning}"))
     if paths and machine.paused_by:
         warnings.append(f"paused by {machine.paused_by}, so it neither joins nor leaves")
     if output == "json":
@@ -122,18 +130,25 @@ def _scrolls(lines: Sequence[str]) -> bool:
 
 
 def _from_cluster(
-    cluster: ClusterAccess, selection: Selection, allowed: "AllowedGroups", lease: tuple[str, str | None]
+    cluster: ClusterAccess,
+    selection: Selection,
+    allowed: "AllowedGroups",
+    lease: tuple[str, str | None],
+    *,
+    allow_local: bool,
 ) -> tuple[Fleet, Obstacles]:
     import asyncio  # noqa: PLC0415 - files need no client
 
     from fivespot.adapters.kube.client.fleet import read_fleet  # noqa: PLC0415
-    from fivespot.adapters.kube.doctor.obstacles import read_obstacles  # noqa: PLC0415
+    from fivespot.adapters.kube.doctor.obstacles import read_obstacles_and_owners  # noqa: PLC0415
 
     async def read() -> tuple[Fleet, Obstacles]:
         async with await cluster.connect() as gateway:
             with progress("reading the cluster"):
                 fleet = await read_fleet(gateway, selection, allowed)
-                obstacles = await read_obstacles(gateway, fleet.machines, *lease)
+                obstacles = await read_obstacles_and_owners(
+                    gateway, fleet.machines, *lease, allow_local=allow_local
+                )
                 await follow_clock(gateway)
                 return fleet.with_pauses(obstacles.pauses), obstacles
 

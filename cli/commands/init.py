@@ -72,6 +72,12 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
     "Includes --keep-awake.  [default: that of --like; else no]",
 )
 @click.option(
+    "--owner-first",
+    is_flag=True,
+    help="Give the owner's programs processor and memory before the pods, also without a controller. Needs a "
+    "program, --on-unlock or --on-load.  [default: that of --like; else no]",
+)
+@click.option(
     "--rejoin",
     metavar="WHEN",
     callback=init_options.rejoin,
@@ -163,6 +169,7 @@ def command(
     away_for: str | None,
     keep_awake: bool,
     wake_up: bool,
+    owner_first: bool,
     rejoin: Mapping[str, str],
     overwrite: bool,
     cluster_name: str | None,
@@ -207,7 +214,7 @@ def command(
 
     \b
       5spot init --nodes desk-7 --program blender --on-unlock \\
-        --away-for 5m --wake-up --taint | kubectl apply -f -
+        --away-for 5m --wake-up --owner-first --taint | kubectl apply -f -
 
     Exit status: 1 if a row or a name is wrong, or if there is nothing to print.
     """  # noqa: D301 - \b is click's mark for a block
@@ -237,7 +244,7 @@ def command(
         KEEP_AWAKE.field: keep_awake or wake_up,
         WAKE_UP.field: wake_up,
         # Beside busy pods, the owner would not get the load that counts.
-        "ownerFirst": bool(triggers[LOAD.key]),
+        "ownerFirst": owner_first or bool(triggers[LOAD.key]),
     }
     if fields := {name: value for name, value in {**rejoin, **asked}.items() if value}:
         pattern = attrs.evolve(pattern, machine=with_reclaim(pattern.machine, fields))

@@ -23,7 +23,7 @@ from fivespot.core.tools.inventory.labels import without_own_labels
 from fivespot.core.tools.inventory.node_notes import consent_notes, drain_notes, system_notes
 from fivespot.core.tools.inventory.nodes import lendable, node_manifests, program_mistake
 from fivespot.core.tools.inventory.pattern import FleetPattern, beside_other_zone, with_value
-from fivespot.core.tools.inventory.reclaim import agent_note, hold_notes, waits_for_owner
+from fivespot.core.tools.inventory.reclaim import agent_note, hold_notes, owner_first_notes, waits_for_owner
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
@@ -45,7 +45,7 @@ def print_machines(wish: Wish, cluster: ClusterAccess, texts: Sequence[str], pro
             raise click.BadParameter(f"{shown(mistake.value)}: {mistake.text}", param_hint="'--program'")
     if note := agent_note(machine):
         notes.append(f"{note}, which gets its settings from the machine; see docs/agent.md")
-        notes += hold_notes(machine)
+        notes += owner_first_notes(machine) + hold_notes(machine)
     else:
         notes.append(
             warning("these hosts stay lent while their owners work; add --program NAME or --on-unlock")

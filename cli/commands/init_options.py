@@ -119,7 +119,7 @@ def require_agent(pattern: FleetPattern, *, has_programs: bool, give: str) -> No
     given = click.get_current_context().params
     if given[LOAD.key] and not waits_for_owner(pattern.machine):
         raise click.UsageError("--on-load needs --away-for: for how long the load has to be low, such as 10m")
-    for option in ("--away-for", "--keep-awake", "--wake-up"):
+    for option in ("--away-for", "--keep-awake", "--wake-up", "--owner-first"):
         if given[option[2:].replace("-", "_")] and not agent_note(pattern.machine, has_programs=has_programs):
             others = " or ".join(it.option for it in FLAG_TRIGGERS)
             raise click.UsageError(

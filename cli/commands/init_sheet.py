@@ -27,7 +27,7 @@ from fivespot.core.tools.inventory.manifests import manifests_of
 from fivespot.core.tools.inventory.namespaces import sheet_addition
 from fivespot.core.tools.inventory.notes import cell_notes, line_notes, replacement_notes, unprotected_notes
 from fivespot.core.tools.inventory.pattern import FleetPattern
-from fivespot.core.tools.inventory.reclaim import agent_note
+from fivespot.core.tools.inventory.reclaim import agent_note, owner_first_notes
 from fivespot.core.tools.inventory.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
 from fivespot.core.tools.inventory.spelling import label_key
 from fivespot.core.tools.linting.reservation import reserves_memory
@@ -161,8 +161,8 @@ def _copy_notes(pattern: FleetPattern) -> list[str]:
 
 def _memory_notes(pattern: FleetPattern) -> list[str]:
     spec = pattern.machine["spec"]
-    if (spec.get("reclaim") or {}).get("ownerFirst") or reserves_memory(spec["bootstrapSpec"]):
-        return []
+    if (notes := owner_first_notes(pattern.machine)) or reserves_memory(spec["bootstrapSpec"]):
+        return notes
     return ["pods may take all memory of a host; --reserve-memory keeps some for its owner"]
 
 

@@ -8,7 +8,6 @@ import attrs
 import click
 
 from fivespot.cli.machines import (
-    BY_HAND,
     MachineResult,
     change_chosen,
     change_options,
@@ -22,17 +21,15 @@ from fivespot.cli.machines import (
     worded,
 )
 from fivespot.cli.options.cluster import ClusterAccess
-from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.instants import present
 from fivespot.cli.options.selection import machines_argument
-from fivespot.cli.output import echo_remarks
-from fivespot.cli.views.words import name_ranges, warn_unchecked
+from fivespot.cli.views.words import name_ranges
 from fivespot.core.decision.observation import MachineView
-from fivespot.core.names import LEADER_LEASE
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.tools.appliers import needs_ownership, undo_warning
-from fivespot.core.tools.keeping_out import kill_switch_change, lasting_way_out, why_node_stays_open
+from fivespot.core.tools.keeping_out import kill_switch_change, lasting_way_out
 from fivespot.core.tools.machine_changes import current_override
+from fivespot.core.tools.outages import BY_HAND, why_pods_stay
 from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
@@ -44,7 +41,6 @@ if TYPE_CHECKING:
 @click.option("--clear", is_flag=True, help="Turn the kill switch off. This needs no --yes.  [default: no]")
 @confirm_option
 @change_options
-@lease_options(LEADER_LEASE)
 def command(
     selection: Selection,
     everything: bool,
@@ -67,7 +63,7 @@ def command(
     controller then deletes the pods without their grace period, and ignores PodDisruptionBudgets.
 
     The change outlasts Flux, unless the machine's manifest has killSwitch. The command then warns you.
-    It also warns if no controller leads, and exits with 1 if the controller cannot close a plain Node.
+    It also warns of an outage, and exits with 1 if the controller cannot close a plain Node.
     """  # noqa: D301 - click keeps the lines after a backspace
     require_one_way(selection, everything=everything)
     many = len(selection.names) != 1
@@ -82,7 +78,7 @@ def command(
         if not dry_run:
             await patch_machine(gateway, machine, stored, change)
         key, state = machine.metadata.key, _off(machine) if clear else _on(machine)
-        if not clear and why_node_stays_open(machine):
+        if not clear and _why_node_stays_open(machine):
             still_open.append(key)
         changes = machine.intent.kill_switch != change.value or needs_ownership(stored, change)
         meanwhile = "" if clear else lasting_way_out(stored, "NAME" if many else key)
@@ -93,26 +89,9 @@ def command(
             warning=undo_warning(stored, change, meanwhile),
         )
 
-    async def check_leader(gateway: "Gateway") -> None:
-        from fivespot.adapters.kube.doctor.obstacles import read_leader  # noqa: PLC0415 - not for --help
-
-        found = await read_leader(gateway, lease_namespace, lease_name)
-        echo_remarks(
-            warnings=(
-                f"{it.subject}: {it.message}. Start the controller; {BY_HAND}" for it in found.no_leader
-            )
-        )
-        warn_unchecked(found.unchecked)
-
+    lease = (lease_namespace, lease_name)
     outcomes = asyncio.run(
-        change_chosen(
-            cluster,
-            selection,
-            "setting kill switches",
-            switch,
-            by_patch=not dry_run,
-            afterwards=None if clear else check_leader,
-        )
+        change_chosen(cluster, selection, "setting kill switches", switch, lease, by_patch=not dry_run)
     )
     report(outcomes, selection, output, dry_run=dry_run)
     if unconfirmed:
@@ -122,8 +101,13 @@ def command(
     exit_if_failed(outcomes)
 
 
+def _why_node_stays_open(machine: MachineView) -> str:
+    # Cluster API resets its hosts without the child cluster.
+    return why_pods_stay(machine) if machine.intent.node_name else ""
+
+
 def _on(machine: MachineView) -> str:
-    if why := why_node_stays_open(machine):
+    if why := _why_node_stays_open(machine):
         return f"on, but the controller cannot close its Node: {why}"
     out = worded(machine, "out of the cluster", "closed")
     return f"on: the controller has to end its pods at once, and keep it {out} until --clear"

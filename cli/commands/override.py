@@ -11,6 +11,7 @@ import click
 from fivespot.cli.deprecated.flags import even_if_reverted_option, yes_option
 from fivespot.cli.machines import (
     MachineResult,
+    Outcomes,
     change_each,
     change_options,
     chosen_machines,
@@ -89,6 +90,8 @@ def command(
     dry_run: bool,
     output: str,
     cluster: ClusterAccess,
+    lease_name: str | None,
+    lease_namespace: str,
 ) -> None:
     """Keep machines in the cluster (on) or out of it (off), whatever their providers say.
 
@@ -104,7 +107,7 @@ def command(
     With spec.node, on opens the Node and off closes it.
 
     `killSwitch`, `enabled: false`, a reclaim and a deletion have precedence over the override. So has the
-    owner, with `awayFor` or `5spot-agent request --until`.
+    owner, with `awayFor` or `5spot-agent request --until`. The command warns of an outage.
     """  # noqa: D301 - click keeps the lines after a backspace
     if clear and (state is not None or until is not None):
         raise click.UsageError("--clear removes the override; use it without on, off and --until")
@@ -113,8 +116,9 @@ def command(
         raise click.UsageError(message)
     require_one_way(selection, everything=everything)
     many = len(selection.names) != 1
+    lease = (lease_namespace, lease_name)
 
-    async def run() -> tuple[Fleet, Mapping[str, Any], list[MachineResult]]:
+    async def run() -> tuple[Fleet, Mapping[str, Any], Outcomes]:
         async with await cluster.connect(announce=True) as gateway:
             with progress("reading machines"):
                 fleet, stored = await chosen_machines(gateway, selection, by_patch=not dry_run)
@@ -124,16 +128,19 @@ def command(
                 replace_override, gateway, override=override, dry_run=dry_run, many=many
             )
             with progress("overriding machines"):
-                outcomes = await change_each(fleet, lambda one: replace(one, stored=stored[one.metadata.key]))
+                outcomes = await change_each(
+                    gateway, fleet, lambda one: replace(one, stored=stored[one.metadata.key]), lease
+                )
             return fleet, stored, outcomes
 
     fleet, stored, outcomes = asyncio.run(run())
-    if dry_run and output == "text" and not many and outcomes[0].result != "failed":
+    first = outcomes.results[0]
+    if dry_run and output == "text" and not many and first.result != "failed":
         from fivespot.cli.deprecated.override import echo_patch  # noqa: PLC0415 - not for --help
 
-        echo_patch(fleet.machines[0].view, outcomes[0].details["patch"])
-        click.echo(outcomes[0].message, err=True)
-        if applied_by_flux(stored[outcomes[0].machine]):
+        echo_patch(fleet.machines[0].view, first.details["patch"])
+        click.echo(first.message, err=True)
+        if applied_by_flux(stored[first.machine]):
             click.echo(f"Note: give kubectl {KUBECTL_FIELD_MANAGER}, or Flux will undo this patch", err=True)
         echo_notes(outcomes)
     else:
@@ -199,20 +206,39 @@ async def replace_override(
     else:
         await patch_machine(gateway, machine, stored, change, patch)
         await deprecated.delete_schedules(gateway, undo)
-    told = _told(machine, override, undo.schedule or machine.intent.schedule, dry_run=dry_run)
+    told = functools.partial(
+        _told, machine, override, undo.schedule or machine.intent.schedule, dry_run=dry_run
+    )
     meanwhile = lasting_way_out(stored, "NAME" if many else key) if override and not override.active else ""
     warning = undo_warning(stored, change, meanwhile)
-    return MachineResult(key, "changed" if changes else "unchanged", told, {"patch": patch}, note, warning)
+    return MachineResult(
+        key,
+        "changed" if changes else "unchanged",
+        told(is_blocked=False),
+        {"patch": patch},
+        note,
+        warning,
+        told_if_blocked=told(is_blocked=True),
+    )
 
 
 def _told(
-    machine: MachineView, override: Override | None, own: ScheduleReference | None, *, dry_run: bool
+    machine: MachineView,
+    override: Override | None,
+    own: ScheduleReference | None,
+    *,
+    dry_run: bool,
+    is_blocked: bool,
 ) -> str:
     """Return what applies now, until when, and which stronger rule decides instead."""
     decides = f"{own.label if own is not None else 'its provider'} decides{stronger_rule(machine)}"
     if override is None:
         return f"{'would have' if dry_run else 'has'} no override: {decides}"
     end = format_instant(override.until) if override.until else "the override is removed (--clear)"
+    if is_blocked:
+        has = "would have" if dry_run else "has"
+        state = "on" if override.active else "off"
+        return f"{has} the override {state} until {end}, but the controller cannot carry it out now"
     place = ("in the cluster", "open") if override.active else ("out of the cluster", "closed")
     kept = f"{'would be' if dry_run else 'is'} kept {worded(machine, *place)}"
     return f"{kept} until {end}; then {decides}{owner_first(machine) * override.active}"

@@ -14,6 +14,7 @@ from fivespot.cli.deprecated.flags import allow_local_prometheus_option
 from fivespot.cli.options.election import election_options
 from fivespot.cli.options.process import ProcessOptions, process_options
 from fivespot.cli.process import restarts, serve
+from fivespot.core.names import PROVIDER_LEASE
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.text import is_one_word
 
@@ -22,7 +23,6 @@ if TYPE_CHECKING:
     from fivespot.adapters.kube.runtime.manager import Election, Process
 
 _NAMES = tuple(entry.name for entry in PROVIDER_KINDS)
-_LEASE = "5spot-provider"
 _BASE_URL = re.compile(r"https?://[^/?#@\s]+(/[^?#@\s]*)?")
 _FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 
@@ -84,7 +84,7 @@ def command() -> None:
 @allow_local_prometheus_option
 @process_options
 @election_options(
-    f"{_LEASE}, with -NAME for each given NAME; for two or more NAMEs, "
+    f"{PROVIDER_LEASE}, with -NAME for each given NAME; for two or more NAMEs, "
     "add the Lease to deploy/providers/rbac.yaml"
 )
 def run(
@@ -175,5 +175,5 @@ async def _publish(
         for of in chosen
     ]
     all_of_them = len(chosen) == len(PROVIDER_KINDS)
-    lease = _LEASE if all_of_them else "-".join([_LEASE, *(of.name for of in chosen)])
+    lease = PROVIDER_LEASE if all_of_them else "-".join([PROVIDER_LEASE, *(of.name for of in chosen)])
     await lead(running, controllers, election=election, default_name=lease, component="provider")

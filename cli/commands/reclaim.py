@@ -9,9 +9,10 @@ from typing import TYPE_CHECKING, Any
 import attrs
 import click
 
+from fivespot.cli.commands import reclaim_status
 from fivespot.cli.machines import (
-    BY_HAND,
     MachineResult,
+    Outcomes,
     change_chosen,
     change_each,
     change_options,
@@ -25,30 +26,17 @@ from fivespot.cli.machines import (
     stronger_rule,
     worded,
 )
-from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.options.instants import present
-from fivespot.cli.options.selection import machines_argument, selection_options
-from fivespot.cli.output import columns, echo_json, instant_or_null, output_option
+from fivespot.cli.options.selection import machines_argument
 from fivespot.cli.terminal import progress
-from fivespot.core.api import reasons
-from fivespot.core.api.common import condition
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.owner.need import stored_need
-from fivespot.core.decision.reclaim import messages
-from fivespot.core.decision.reclaim.manual import (
-    ReclaimedMachine,
-    reclaimed,
-    release_command,
-    request_by_hand,
-)
+from fivespot.core.decision.reclaim.manual import reclaimed, request_by_hand
 from fivespot.core.errors import FivespotError
-from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_FIELD_MANAGER, RECLAIM_RELEASE
 from fivespot.core.protocol.marks import node_patch
-from fivespot.core.text import listed, one_line
 from fivespot.core.tools.appliers import annotation_change, undo_warning
-from fivespot.core.tools.fleet import Fleet
-from fivespot.core.tools.keeping_out import why_out_of_reach
 from fivespot.core.tools.machine_changes import (
     current_override,
     has_pods_while_closed,
@@ -56,6 +44,7 @@ from fivespot.core.tools.machine_changes import (
     node_for_request,
     returns_by_itself,
 )
+from fivespot.core.tools.outages import BY_HAND, why_pods_stay
 from fivespot.core.tools.selection import Selection
 
 if TYPE_CHECKING:
@@ -98,6 +87,8 @@ def request(
     dry_run: bool,
     output: str,
     cluster: ClusterAccess,
+    lease_name: str | None,
+    lease_namespace: str,
     child_kubeconfig: str | None,
     child_context: str | None,
 ) -> None:
@@ -109,7 +100,7 @@ def request(
 
     The controller deletes the pods without their grace period, and ignores PodDisruptionBudgets. The machine
     stays out until it is released. If the controller has reported that it cannot reach the Node, the request
-    waits there, and the exit status is 1.
+    waits there, and the exit status is 1. If no controller leads, it waits too, and the command warns you.
 
     With spec.node, the Node stays in its cluster and is closed. It needs --child-context only with a
     kubeconfigSecretRef. On a Node that is closed already, a request only ends the pods that have arrived.
@@ -124,7 +115,7 @@ def request(
     many = len(selection.names) != 1
     unconfirmed = many and not yes and not dry_run
 
-    async def run() -> list[MachineResult]:
+    async def run() -> Outcomes:
         async with contextlib.AsyncExitStack() as stack:
             child = management = await stack.enter_async_context(await cluster.connect(announce=True))
             if joined != cluster:
@@ -137,7 +128,7 @@ def request(
 
             with progress("requesting machines back"):
                 fleet, _ = await chosen_machines(management, selection)
-                return await change_each(fleet, ask)
+                return await change_each(management, fleet, ask, (lease_namespace, lease_name))
 
     outcomes = asyncio.run(run())
     report(outcomes, selection, output, dry_run=dry_run or unconfirmed)
@@ -159,7 +150,13 @@ async def _request(
             machine, "is out of its cluster already, or is leaving it", "is not lent, or is reclaimed"
         )
         note = "will be lent again by itself; to keep it out, use `5spot override` with off"
-        return MachineResult(key, "unchanged", out, note=note * returns_by_itself(machine))
+        return MachineResult(
+            key,
+            "unchanged",
+            out,
+            note=note if returns_by_itself(machine) else "",
+            told_if_blocked=f"{out}, according to a status that may be out of date",
+        )
     name, uid = node_for_request(machine)
     if not dry_run:
         patch = node_patch(uid, request_by_hand(machine, reason, present()))
@@ -172,7 +169,7 @@ async def _request(
                 else "name the cluster that the machine has joined with --child-context or --child-kubeconfig"
             )
             raise FivespotError(f"this cluster does not have the Node {name} of {key}; {remedy}") from error
-    if why := why_out_of_reach(machine):
+    if why := why_pods_stay(machine):
         raise FivespotError(
             f"the request for {key} {'would wait' if dry_run else 'waits'} on the Node {name}, "
             f"which the controller cannot reach: {why}; {BY_HAND}"
@@ -183,14 +180,23 @@ async def _request(
     told = f"{'would' if dry_run else 'will'} {leave}: {reason}"
     old = current_override(machine, present())
     note = f"has the override '{old}'; a reclaim has precedence over it" if old and old.active else ""
-    return MachineResult(key, "changed", told, {"node": name}, note)
+    waits = (
+        f"{'would have' if dry_run else 'has'} a request on its Node that no controller answers now: {reason}"
+    )
+    return MachineResult(key, "changed", told, {"node": name}, note, told_if_blocked=waits)
 
 
 @command.command("release", short_help="Let reclaimed machines join their cluster again.")
 @machines_argument
 @change_options
 def release(
-    selection: Selection, everything: bool, dry_run: bool, output: str, cluster: ClusterAccess
+    selection: Selection,
+    everything: bool,
+    dry_run: bool,
+    output: str,
+    cluster: ClusterAccess,
+    lease_name: str | None,
+    lease_namespace: str,
 ) -> None:
     """Let reclaimed machines join their cluster again when their schedules are active.
 
@@ -202,7 +208,8 @@ def release(
     """  # noqa: D301 - click keeps the lines after a backspace
     require_one_way(selection, everything=everything)
     change = functools.partial(_release, dry_run=dry_run)
-    outcomes = asyncio.run(change_chosen(cluster, selection, "releasing machines", change))
+    lease = (lease_namespace, lease_name)
+    outcomes = asyncio.run(change_chosen(cluster, selection, "releasing machines", change, lease))
     report(outcomes, selection, output, dry_run=dry_run)
     exit_if_failed(outcomes)
 
@@ -232,82 +239,14 @@ async def _release(
         joins = worded(machine, "it joins its cluster", "its Node opens")
         told = f"is released: {joins} when its schedule is active{stronger_rule(machine)}"
     told += owner_first(machine)
-    return MachineResult(key, "changed", told, note=f"was reclaimed: {out.reason}", warning=warning)
+    return MachineResult(
+        key,
+        "changed",
+        told,
+        note=f"was reclaimed: {out.reason}",
+        warning=warning,
+        told_if_blocked="has its release, but the controller cannot carry it out now",
+    )
 
 
-@command.command("status", short_help="List the reclaimed machines.")
-@machines_argument
-@selection_options("all namespaces")
-@output_option("table", "json")
-@cluster_and_user_options
-def status(selection: Selection, output: str, cluster: ClusterAccess) -> None:
-    """List the reclaimed machines, with the reason, start and end of each reclaim, and the command that
-    releases the machine.
-    """
-    wanted = attrs.evolve(selection, all_namespaces=not selection.scope())
-
-    async def read() -> Fleet:
-        from fivespot.adapters.kube.client.fleet import read_machines  # noqa: PLC0415 - not for --help
-
-        async with await cluster.connect() as gateway:
-            with progress("reading machines"):
-                return await read_machines(gateway, wanted)
-
-    fleet = asyncio.run(read())
-    for problem in fleet.problems:
-        click.echo(f"Warning: {problem}", err=True)
-    found = [out for machine in fleet.machines if (out := reclaimed(machine.view)) is not None]
-    if output == "json":
-        echo_json({"machines": [_as_json(out) for out in found]})
-    else:
-        _print_table(found)
-        for machine in fleet.machines:
-            _print_running_pods(machine.view)
-
-
-def _as_json(out: ReclaimedMachine) -> dict[str, object]:
-    return {
-        "machine": f"{out.namespace}/{out.name}",
-        "state": "leaving" if out.leaving else "out",
-        "reason": out.reason,
-        "since": format_instant(out.since),
-        "until": instant_or_null(out.until),
-        "nextWindow": out.next_window,
-        "runningPods": out.running_pods,
-        **({"ends": out.ends} if out.ends else {}),
-        **({"keptUntil": format_instant(out.kept_until)} if out.kept_until else {}),
-    }
-
-
-def _until(out: ReclaimedMachine) -> str:
-    ends = (out.owner_event, format_instant(out.until) if out.until else "", "next window" * out.next_window)
-    kept = f"; the owner keeps it until {format_instant(out.kept_until)}" if out.kept_until else ""
-    return (", or ".join(filter(None, ends)) or "you release it") + kept
-
-
-def _print_table(found: list[ReclaimedMachine]) -> None:
-    rows = [
-        (
-            f"{out.namespace}/{out.name}",
-            "leaving" if out.leaving else "out",
-            out.reason,
-            format_instant(out.since.replace(microsecond=0)),
-            _until(out),
-            release_command(out.namespace, out.name),
-        )
-        for out in found
-    ]
-    head = ("MACHINE", "STATE", "REASON", "SINCE", "UNTIL", "RELEASE WITH")
-    click.echo("\n".join(columns([head, *rows])) if rows else "No machine is reclaimed.")
-
-
-def _print_running_pods(machine: MachineView) -> None:
-    if (out := reclaimed(machine)) is None:
-        return
-    # A hold begins before the kubelet of a plain Node has confirmed the end of its pods.
-    if found := condition(machine.status.conditions, reasons.NODE_UNDISTURBED):
-        click.echo(f"{machine.metadata.key}: {one_line(found.message)}", err=True)
-    if pods := out.running_pods:
-        staying = f"these pods may still run on the closed Node: {listed(pods, 10)}"
-        running = worded(machine, messages.running_until_reset(pods), staying)
-        click.echo(f"{machine.metadata.key}: {one_line(running)}", err=True)
+command.add_command(reclaim_status.command)

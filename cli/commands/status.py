@@ -8,8 +8,8 @@ from typing import Final
 import click
 
 from fivespot.adapters.kube.client.fleet import read_fleet
-from fivespot.adapters.kube.doctor.obstacles import read_obstacles
-from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.adapters.kube.doctor.obstacles import read_obstacles_and_owners
+from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import ZONE, follow_clock, present
@@ -40,6 +40,7 @@ _REST: Final = 5
 @cluster_and_user_options
 @group_options
 @lease_options(LEADER_LEASE)
+@local_child_option
 def command(
     selection: Selection,
     watch: bool,
@@ -49,10 +50,14 @@ def command(
     allowed: AllowedGroups,
     lease_name: str | None,
     lease_namespace: str,
+    allow_local_child: bool,
 ) -> None:
     """Show the fleet of a cluster: totals, what needs attention and its remedy, and the next changes.
 
     -o html prints a page with the present and the next seven days: `5spot status -A -o html > week.html`.
+
+    In an outage, it reads the Nodes, and names the owners whose requests wait. For a child cluster, it uses
+    the kubeconfig in the machine's Secret.
 
     The command only reads. Its exit status is 0 even if something needs attention; `5spot doctor` checks
     more, and fails then.
@@ -66,7 +71,9 @@ def command(
             async def read() -> Overview:
                 await follow_clock(gateway)
                 fleet = await read_fleet(gateway, selection, allowed)
-                obstacles = await read_obstacles(gateway, fleet.machines, lease_namespace, lease_name)
+                obstacles = await read_obstacles_and_owners(
+                    gateway, fleet.machines, lease_namespace, lease_name, allow_local=allow_local_child
+                )
                 return of_cluster(fleet, present(), obstacles)
 
             with progress("reading the cluster"):

@@ -7,6 +7,7 @@ from typing import Final, assert_never
 from fivespot.cli.output import echo_remarks
 from fivespot.core.text import one_line
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade
+from fivespot.core.tools.outages import Outages
 from fivespot.core.zones import zone
 
 _SHORTEST_RANGE: Final = 3
@@ -66,6 +67,19 @@ def finding_as_json(finding: Diagnosis) -> dict[str, object]:
 def warn_unchecked(findings: Iterable[Diagnosis]) -> None:
     """Print a warning on standard error for each check that could not be made."""
     echo_remarks(warnings=(f"{each.subject}: {one_line(each.message)}" for each in findings))
+
+
+def warn_of_outages(outages: Outages) -> None:
+    """Print a warning for each stopped process, and for each check that could not be made."""
+    echo_remarks(warnings=map(one_line, outages.warnings))
+    warn_unchecked((*outages.unchecked, *outages.unread_nodes))
+
+
+def outages_as_json(outages: Outages) -> dict[str, object]:
+    """Return the same for scripts. On a healthy cluster, it adds no key."""
+    unchecked = [finding_as_json(each) for each in (*outages.unchecked, *outages.unread_nodes)]
+    found = {"warnings": outages.warnings, "unchecked": unchecked}
+    return {key: values for key, values in found.items() if values}
 
 
 def _split(name: str) -> tuple[str, str]:

@@ -255,6 +255,11 @@ class ScheduledMachineStatus:
         "The end of the owner's `5spot-agent request --until`. It is also set during a hold.",
         default=None,
     )
+    connection_kept: bool | None = prop(
+        "Only while ChildClusterReachable is not True: whether the controller still has a connection "
+        "by which it gives the host back.",
+        default=None,
+    )
     return_deadline: datetime | None = prop(
         "From when a host that should be leaving is reported as lent too long.", default=None
     )

@@ -3,14 +3,8 @@
 from collections.abc import Mapping
 from typing import Any
 
-from fivespot.core.api import reasons
-from fivespot.core.api.common import condition
-from fivespot.core.decision.lending import lost_access
-from fivespot.core.decision.observation import MachineView
-from fivespot.core.decision.plain_node.consent import LEFT_ALONE
 from fivespot.core.decision.want.override import Override
 from fivespot.core.names import KILL_SWITCH_FIELD_MANAGER, OVERRIDE, OVERRIDE_FIELD_MANAGER
-from fivespot.core.reconcile.access import KEPT
 from fivespot.core.tools.appliers import FieldChange, annotation_change, undone_by
 
 
@@ -31,20 +25,3 @@ def lasting_way_out(machine: Mapping[str, Any], name: str) -> str:
         f"`5spot kill-switch {name}` keeps the host out, without a drain": kill_switch_change(on=True),
     }
     return next((f"Until then, {way}" for way, change in ways.items() if not undone_by(machine, change)), "")
-
-
-def why_node_stays_open(machine: MachineView) -> str:
-    """Return why the controller cannot close a plain Node, by the status; empty if it names no cause."""
-    ready = condition(machine.status.conditions, reasons.READY)
-    if not machine.intent.node_name:
-        return ""
-    return ready.message if ready is not None and ready.reason in LEFT_ALONE else why_out_of_reach(machine)
-
-
-def why_out_of_reach(machine: MachineView) -> str:
-    """Return why the controller cannot act on a lent host's Node; empty if the status names no cause.
-
-    A lost kubeconfig is no cause while the controller keeps its connection to the cluster.
-    """
-    lost = lost_access(machine.status)
-    return lost.message if lost is not None and KEPT not in lost.message else ""

@@ -94,12 +94,12 @@ def node_for_request(machine: MachineView) -> tuple[str, str]:
     if not node:
         return node_to_ask(machine)
     keep = f"to keep Node {node} closed: 5spot override {meta.key} off"
-    if (reclaim := reclaimed(machine)) is not None:
+    if ready is not None and ready.reason in LEFT_ALONE:
+        problem = f"cannot close its Node: {ready.message}"
+    elif (reclaim := reclaimed(machine)) is not None:
         problem = f"is reclaimed already: {reclaim.reason}"
         if returns_by_itself(machine):
             problem += f"; this ends {reclaim.ends or 'by itself'}; {keep}"
-    elif ready is not None and ready.reason in LEFT_ALONE:
-        problem = f"cannot close its Node: {ready.message}"
     elif has_pods_while_closed(machine) and (last := machine.status.last_node) is not None:
         return last.name, last.uid
     elif machine.status.node_ref is None:

@@ -1,5 +1,6 @@
 """The controller as a systemd service of a server: its unit, and its objects in the cluster (ADR/0064)."""
 
+import copy
 from collections.abc import Sequence
 from typing import Any, Final
 
@@ -53,14 +54,19 @@ def for_systemd(manifests: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
     """Return the objects of a trial, all roles for the controller's account, and a Secret for its token.
 
     One process does the work of the controller and of the providers, so one account has the roles of both.
+    It gets those of the providers by bindings of its own. So all other objects are as in an installation with
+    pods, and the service keeps its roles when Helm takes them over.
     """
     objects = for_trial(manifests)
+    subjects = [{"kind": "ServiceAccount", **_ACCOUNT}]
     for manifest in manifests:
-        kind = manifest["kind"]
-        if kind in ("Role", "ClusterRole") or (kind == "ServiceAccount" and manifest["metadata"] == _ACCOUNT):
+        is_binding = manifest["kind"] in ("RoleBinding", "ClusterRoleBinding")
+        # First, because the apply takes the next binding from a service of 0.5.0.
+        if is_binding and manifest["subjects"] != subjects:
+            renamed = manifest["metadata"] | {"name": f"{manifest['metadata']['name']}-systemd"}
+            objects.append(copy.deepcopy(manifest | {"metadata": renamed, "subjects": subjects}))
+        if is_binding or manifest["kind"] in ("Role", "ClusterRole", "ServiceAccount"):
             objects.append(manifest)
-        elif kind in ("RoleBinding", "ClusterRoleBinding"):
-            objects.append(manifest | {"subjects": [{"kind": "ServiceAccount", **_ACCOUNT}]})
     # Unlike that of `kubectl create token`, this token does not expire. Kubernetes invalidates an unused one
     # only if the ServiceAccount lists its Secret.
     metadata = {

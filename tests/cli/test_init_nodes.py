@@ -146,7 +146,11 @@ def test_owner_options_add_to_the_pattern(floors: Floors) -> None:
     assert not [word for word in ("reclaim release", "--on-unlock") if word in ended.err]
     ended = floors.run(f"{DESKS} --overwrite --on-load 1.5 --away-for 10m")
     assert printed(ended)[1]["spec"]["reclaim"] == {"onLoad": "1.5", "awayFor": "10m", "ownerFirst": True}
+    ended = floors.run(f"{DESKS} --overwrite --on-unlock --owner-first")
+    assert printed(ended)[1]["spec"]["reclaim"] == {"onUnlock": True, "ownerFirst": True}
+    assert one_line(ended.err, "install --owner-first")
     ended = floors.run(f"{DESKS} --overwrite --on-unlock --wake-up")
+    assert "ownerFirst" not in ended.out + ended.err
     assert printed(ended)[1]["spec"]["reclaim"] == {**added, "wakeUp": True}
     assert "a login gives a host back only if" in ended.err
     assert "\na reclaimed machine stays out" in ended.err
@@ -234,6 +238,7 @@ def test_options_of_the_other_source_are_refused(tmp_path: Path, subtests: pytes
         "--nodes a --on-load 500m": "--on-load needs --away-for",
         "--nodes a --on-load 50% --away-for 1m": "'--on-load': '50%': write a number of cores",
         "SHEET --cluster c --on-load 1": "--on-load does not work with SHEET",
+        "--nodes a --owner-first": "--owner-first needs the node agent",
         "--nodes a --wake-up": "--wake-up needs the node agent",
         "SHEET --cluster c --on-unlock --wake-up": "--wake-up does not work with SHEET",
         "SHEET --cluster c --keep-awake": "add the column programs or --on-unlock",

@@ -13,6 +13,7 @@ from tests.cli.running import FIVESPOT, one_line
 from tests.cli.test_plain_nodes import add_desk
 from tests.support import builders
 from tests.support.controlplane.waiting import wait_until
+from tests.support.desks import add_leader
 
 
 def killed(floors: Floors) -> set[str]:
@@ -22,6 +23,7 @@ def killed(floors: Floors) -> set[str]:
 
 @on_floors
 def test_kill_switch_for_many_needs_yes_but_clear_not(floors: Floors) -> None:
+    add_leader(floors.server)
     for flag, status in (("", 1), ("--dry-run --yes", 0)):
         done = floors.run(f"kill-switch -n tokyo -l row=a {flag}")
         assert (done.status, done.out.count("would have"), len(floors.server.writes)) == (status, 2, 0)

@@ -39,14 +39,17 @@ def test_service_has_the_roles_of_the_pods_and_no_pod() -> None:
         }
 
     service, pods = printed("--systemd"), printed("--image", "a")
-    assert service.keys() - pods.keys() == {("Secret", "5spot-controller-token")}
-    of_pods = {"Deployment", "NetworkPolicy", "PodDisruptionBudget", "Service", "ServiceAccount"}
+    own = {("ClusterRoleBinding", "5spot-provider-systemd"), ("RoleBinding", "5spot-provider-systemd")}
+    assert service.keys() - pods.keys() == {("Secret", "5spot-controller-token"), *own}
+    of_pods = {"Deployment", "NetworkPolicy", "PodDisruptionBudget", "Service"}
     assert {kind for kind, _ in pods.keys() - service.keys()} == of_pods
-    for key in service.keys() & pods.keys():
-        assert service[key] | {"subjects": []} == pods[key] | {"subjects": []}
-    assert {who["name"] for each in service.values() for who in each.get("subjects", ())} == {
-        "5spot-controller"
-    }
+    # So an installation with pods takes nothing from the service.
+    assert all(service[key] == pods[key] for key in service.keys() & pods.keys())
+    for kind, name in own:
+        usual = (kind, "5spot-provider")
+        assert service[kind, name]["roleRef"] == pods[usual]["roleRef"]
+        assert [who["name"] for who in service[kind, name]["subjects"]] == ["5spot-controller"]
+        assert [*service].index((kind, name)) < [*service].index(usual), "an upgrade would leave a gap"
 
 
 @pytest.mark.parametrize(

@@ -8,6 +8,7 @@ from fivespot.cli.machines import MachineResult, merged_messages
 from fivespot.core.names import OVERRIDE, RECLAIM_RELEASE, RECLAIM_REQUESTED
 from tests.cli.floors import Floors, on_floors
 from tests.cli.running import lines
+from tests.support.desks import add_leader
 
 
 @pytest.mark.quick(0)
@@ -131,6 +132,7 @@ def test_off_for_many_never_shortens_an_off(floors: Floors) -> None:
 @pytest.mark.quick(0)
 @on_floors
 def test_repeated_option_is_not_dropped_silently(floors: Floors) -> None:
+    add_leader(floors.server)
     assert floors.run("override -n tokyo -l row -l", "", "on").status == 2
     done = floors.run("override -n tokyo -l row!=a -l row on")
     assert (set(floors.annotated(OVERRIDE)), "Warning" in done.err) == ({"tokyo/desk-3"}, False)

@@ -12,6 +12,7 @@ from fivespot.core.decision.want.override import Override, override_of
 from fivespot.core.names import MACHINE_API_VERSION, OVERRIDE
 from tests.cli.running import Ended, run
 from tests.support import builders
+from tests.support.desks import add_leader
 from tests.support.faultyapi import fake_api
 
 SHOWN = "sm/desk-7 in namespace default"
@@ -66,6 +67,7 @@ def applied(folder: Path, *lines: str, allowed: bool = True, **spec: Any) -> tup
     async def scenario() -> tuple[Ended, dict[str, str]]:
         async with fake_api() as server:
             server.install([crd(SCHEDULED_MACHINE)])
+            add_leader(server)
             server.authorizer = lambda _, asked: allowed or asked.verb != "patch"
             machine = builders.scheduled_machine("desk-7", **spec)
             machine["metadata"]["annotations"] = {"other": "kept"}

@@ -20,6 +20,7 @@ from fivespot.core.names import (
 )
 from tests.cli.running import Ended, run
 from tests.support import builders
+from tests.support.desks import add_leader
 from tests.support.faultyapi import fake_api
 
 SHOWN = "sm/desk-7 in namespace default"
@@ -45,6 +46,7 @@ def reclaim(line: str, folder: Path, status: Mapping[str, Any], **spec: Any) -> 
     async def scenario() -> Result:
         async with fake_api() as server, fake_api() as child:
             server.install([crd(SCHEDULED_MACHINE)])
+            add_leader(server)
             node = child.create("v1", "nodes", {"metadata": {"name": "desk-7"}})
             machine = builders.scheduled_machine("desk-7", **spec)
             stored = server.create(MACHINE_API_VERSION, SCHEDULED_MACHINE.plural, machine, "default")

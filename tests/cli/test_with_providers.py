@@ -12,14 +12,12 @@ import pytest
 
 from fivespot.adapters.kube.client import resources
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.core.names import LEADER_LEASE, SYSTEM_NAMESPACE
+from fivespot.core.names import LEADER_LEASE, PROVIDER_LEASE, SYSTEM_NAMESPACE
 from tests.cli.floors import Floors, on_floors
 from tests.cli.running import FIVESPOT
 from tests.support.controlplane.ports import free_ports
 from tests.support.controlplane.waiting import wait_until
 from tests.support.desks import LEASES, lease
-
-PROVIDER_LEASE = "5spot-provider"
 
 
 async def release(floors: Floors) -> None:

@@ -11,7 +11,7 @@ from fivespot.adapters.apiserver.deleting import delete
 from fivespot.adapters.apiserver.world import ApiTarget
 from fivespot.core import names
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.tools.keeping_out import why_out_of_reach
+from fivespot.core.tools.outages import node_outage
 from tests.faults.seeded.replicas import Deployment
 from tests.support.faultyapi.faults import CutStream
 from tests.support.site.lab import Lab, story_of_a_lab
@@ -74,7 +74,8 @@ async def test_loan_ends_after_a_loss_and_none_begins(here: Lab, *, loss: str) -
     report = here.condition("ChildClusterReachable")
     assert report["reason"] == loss.partition(",")[0]
     assert "until it restarts" in report["message"]
-    assert not why_out_of_reach(read_machine(here.management.world.store.get(MACHINES, (NAMESPACE, DESK))))
+    assert here.status()["connectionKept"]
+    assert not node_outage(read_machine(here.management.world.store.get(MACHINES, (NAMESPACE, DESK))))
     assert (here.phase(), here.there("pods")) == ("Active", ["job"])
     here.schedule(active=False)
     await here.rest(60)

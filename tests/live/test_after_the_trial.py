@@ -26,6 +26,7 @@ from tests.live.installed import ACCOUNTS
 from tests.live.product import ROOT, Process
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
 from tests.support.controlplane.controlplane import ControlPlane
+from tests.support.controlplane.ports import free_ports
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
 from tests.support.nodeagent.systemd_host import SystemdHost
@@ -174,6 +175,23 @@ def check_confinement(trial: Trial, server: SystemdHost) -> None:
     assert not any(map(trial.may, refused))
 
 
+def check_metrics(trial: Trial, server: SystemdHost) -> None:
+    """The manual's drop-in, on a free port of loopback, gives both series that the alerts on leaders need."""
+    (port,) = free_ports(1)
+    steps = "\n".join(commands("monitoring.md", "A systemd service"))
+    trial.type(steps.replace("=9580", f"={port} FIVESPOT_BIND_ADDRESS=127.0.0.1"))
+    client = "from urllib.request import *; client = build_opener(ProxyHandler({}))"
+    fetch = f"{client}; print(client.open('http://127.0.0.1:{port}/metrics').read())"
+
+    def leaders() -> bool:
+        page = server.run("/usr/bin/python3", "-c", fetch, check=False)
+        return all(
+            f'fivespot_component_leader{{component="{it}"}} 1.0' in page for it in ("controller", "provider")
+        )
+
+    wait_until(leaders, seconds=120, what="the metrics show both leaders", every=0.5)
+
+
 @pytest.mark.ci(0)
 def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost) -> None:
     trial.begin()
@@ -195,6 +213,7 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
         lambda: "leading" in journal(server).partition("Stopped ")[2], seconds=120, what="it leads again"
     )
     check_confinement(trial, server)
+    check_metrics(trial, server)
 
     (trial.folder / "first-pod.yaml").write_text(*sections.blocks("trial.md", "Run a first pod", "yaml"))
     *first_pod, clear, release = commands("trial.md", "Run a first pod")
@@ -227,11 +246,52 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
     assert (trial.left(), server.run("find", "/etc", "/opt", "-name", "*5spot*")) == ([], "")
 
 
+def takeover(tools: Path, version: str) -> tuple[str, str]:
+    """Return the line that chooses this Helm, and the manual's command for it."""
+    (command,) = commands("installing.md", "After a trial")
+    path = f"PATH={tools.parents[1] / version / 'bin'}:$PATH"
+    return path, command.replace(" --server-side=false", "") if version == "helm3" else command
+
+
+@pytest.mark.ci(1)
+@pytest.mark.parametrize("version", ["tools", "helm3"], ids=["helm4", "helm3"])
+def test_service_works_until_helms_pods_lead(trial: Trial, tools: Path, version: str) -> None:
+    """The pods never start, as with an image that cannot be pulled. A process stands for the service."""
+    helm, install = takeover(tools, version)
+    trial.begin()
+    trial.consent()
+    trial.type(commands("installing.md", "As a systemd service")[1], "5spot systemd kubeconfig >service")
+    run = ("bash", "-c", "exec 5spot controller run --with-providers --kubeconfig service")
+    service = Process(run, trial.folder / "service.log", trial.environment)
+    service.start()
+    try:
+        trial.reach("Inactive")
+        for schedule, phase in ((product.open_now, "Active"), (product.closed_now, "Inactive")):
+            trial.type(helm, install)
+            trial.plane.kubectl("apply", "-f", "-", input=json.dumps(schedule("default")))
+            trial.reach(phase)
+        assert "Nothing needs attention" in trial.type("5spot status")
+        service.stop()
+        said = trial.type("5spot status")
+        assert ("no controller is the leader" in said, "no provider is the leader" in said) == (True, True)
+        _stop, *revoke = commands("installing.md", "From systemd to Helm")
+        trial.type(*revoke)
+        wait_until(
+            lambda: not trial.may("patch tbss --subresource=status"), seconds=60, what="its own roles end"
+        )
+        assert trial.may("patch nodes")
+    finally:
+        service.stop()
+        print(service.log.read_text())
+        unblock = f'kubectl patch sm {DESK} --type=merge -p \'{{"metadata":{{"finalizers":null}}}}\''
+        trial.type(helm, unblock, "helm uninstall 5spot -n 5spot-system --ignore-not-found")
+        trial.type("5spot crds | kubectl delete -f -")
+
+
 @pytest.mark.ci(1)
 @pytest.mark.parametrize("version", ["tools", "helm3"], ids=["helm4", "helm3"])
 def test_helm_takes_over_and_may_lend_the_desk(trial: Trial, tools: Path, version: str) -> None:
-    helm = f"PATH={tools.parents[1] / version / 'bin'}:$PATH"
-    (of_the_page,) = commands("installing.md", "After a trial")
+    helm, of_the_page = takeover(tools, version)
     assert of_the_page.endswith(" --set lendNodes=true")
     # Test the default `auto`: the chart grants the permissions because a Node consents.
     install = of_the_page.removesuffix(" --set lendNodes=true")
@@ -250,7 +310,7 @@ def test_helm_takes_over_and_may_lend_the_desk(trial: Trial, tools: Path, versio
 
         # A machine alone gets the controller no permission.
         trial.consent("lab")
-        trial.type(helm, install.replace("helm install", "helm upgrade"))
+        trial.type(helm, install)
         assert "lends-nodes" not in trial.plane.kubectl("get", "clusterroles", "-o", "name")
     finally:
         trial.type(helm, "helm uninstall 5spot -n 5spot-system --ignore-not-found")

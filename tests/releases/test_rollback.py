@@ -71,6 +71,7 @@ SURVIVES = {
     "ScheduledMachine status.returnDeadline": _REPORT,
     **{f"{of.kind.name} status.activeAtLeastUntil": _REPORT for of in PROVIDER_KINDS},
     "ScheduledMachine status.keptUntil": _REPORT,
+    "ScheduledMachine status.connectionKept": _REPORT,
     "ScheduledMachine status.specCheck": "Without it, the next upgrade repeats the dry runs.",
     names.AGENT_HEARTBEAT: "The older release does not read it, and it has its time, so it expires.",
     names.K0SMOTRON_FINALIZER: "It is k0smotron's, and 5-Spot only ever removes it.",

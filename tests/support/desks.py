@@ -104,6 +104,12 @@ def lease(left: timedelta, holder: str = "pod-a", name: str = LEADER_LEASE) -> M
     return {"metadata": {"name": name}, "spec": spec}
 
 
+def add_leader(server: FakeApi) -> None:
+    """Create the Lease of a controller that leads, but does nothing."""
+    server.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
+    server.create(*LEASES, lease(timedelta(days=1)), SYSTEM_NAMESPACE)
+
+
 @contextlib.contextmanager
 def serving(objects: Iterable[Manifest], kubeconfig: Path) -> Iterator[FakeApi]:
     """Run an API server in a thread, with the objects of `stored`. Its leader does nothing."""
@@ -119,8 +125,7 @@ def serving(objects: Iterable[Manifest], kubeconfig: Path) -> Iterator[FakeApi]:
             # A create drops the status.
             key = (namespace, each["metadata"]["name"])
             server.world.store.get(f"{kind.plural}.{kind.group}", key)["status"] = each["status"]
-        server.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
-        server.create(*LEASES, lease(timedelta(days=1)), SYSTEM_NAMESPACE)
+        add_leader(server)
         kubeconfig.write_text(server.kubeconfig())
         yield server
         # Like a sandbox, this server has no dry run of a patch. `diff` then says that it guesses.

@@ -156,3 +156,10 @@ def unread(subject: str, error: FivespotError) -> Diagnosis:
     """Return the warning that a check was not possible."""
     fix = error.advice() if isinstance(error, ApiError) else ""
     return warning(subject, f"could not be checked: {error}", fix or "try again")
+
+
+def unchecked(subject: str, error: ApiError) -> Diagnosis:
+    """Return that a read has failed. A tenant sees a refusal at every call, so its text is short."""
+    if isinstance(error, Forbidden):
+        return warning(subject, "could not be checked: you lack the permission", error.advice())
+    return unread(subject, error)

@@ -49,7 +49,7 @@ async def _child(
 ) -> list[Diagnosis]:
     subject = f"Secret {key.namespace}/{key.secret}"
     try:
-        gateway = await _child_gateway(management, key, allow_local=allow_local)
+        gateway = await child_gateway(management, key, allow_local=allow_local)
     except ApiError as error:
         return [unread(subject, error)]
     # A tenant may have written anything there. The other child clusters are checked in any case.
@@ -71,7 +71,7 @@ async def _child(
     return [reached, *found]
 
 
-async def _child_gateway(management: Gateway, key: ChildKey, *, allow_local: bool) -> Gateway:
+async def child_gateway(management: Gateway, key: ChildKey, *, allow_local: bool) -> Gateway:
     """Connect as the controller does. It lists the Secret by name, as it may have no right on others."""
     stream = secret_stream(key.namespace, key.secret)
     listed = await management.list(SECRETS, key.namespace, field_selector=stream.fields)

@@ -21,6 +21,7 @@ from fivespot.adapters.kube.doctor.child_clusters import child_clusters
 from fivespot.adapters.kube.doctor.creations import try_creations
 from fivespot.adapters.kube.doctor.installation import Installation, Running
 from fivespot.adapters.kube.doctor.obstacles import read_pauses
+from fivespot.adapters.kube.doctor.outages import read_outages, with_waiting_owners
 from fivespot.adapters.kube.doctor.plain_nodes import lacks_agent_pods, own_pods, users_of_nodes
 from fivespot.adapters.kube.doctor.policies import admission_policies
 from fivespot.adapters.kube.runtime.watch_state import Key, key_of
@@ -100,6 +101,8 @@ class Examination(Installation):
         pauses, _ = await read_pauses(self.gateway, placed)
         findings += fleet_health.problems((each.with_pauses(pauses) for each in placed), providers, now)
         findings += plain_nodes.agents(in_service)
+        if not in_sandbox:
+            findings += await self._outages(machines)
         yield Section(title="machines", findings=tuple(shortened(findings)))
         of_capi = [machine for machine in machines if not machine.intent.node_name]
         needs_capi = bool(of_capi) or not machines
@@ -142,6 +145,12 @@ class Examination(Installation):
         return kubeconfig_roles([(key.namespace, key.secret) for key in keys if key.secret], account)
 
     # The machines
+
+    async def _outages(self, machines: list[MachineView]) -> list[Diagnosis]:
+        """Return the stopped providers and the owners who wait. Other sections name what cannot be read."""
+        found = await read_outages(self.gateway, machines, self.namespace, self.lease)
+        found = await with_waiting_owners(self.gateway, machines, found, allow_local=self.allow_local)
+        return [*found.no_provider, *(each.finding for each in found.waiting)]
 
     async def _machines(self) -> tuple[list[MachineView], list[Diagnosis]]:
         try:

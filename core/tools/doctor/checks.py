@@ -155,8 +155,16 @@ def _lacking(wanted: Any, found: Any, path: str) -> Iterator[str]:
             yield from _lacking(schema, has[name], at)
 
 
-def leader(name: str, holder: str, renewed: datetime | None, lasts: timedelta, now: datetime) -> Diagnosis:
-    """Check whether a controller leads.
+def leader(
+    name: str,
+    holder: str,
+    renewed: datetime | None,
+    lasts: timedelta,
+    now: datetime,
+    *,
+    process: str = "controller",
+) -> Diagnosis:
+    """Check whether a controller or a provider leads.
 
     Args:
         name: of the Lease, with its namespace.
@@ -164,11 +172,12 @@ def leader(name: str, holder: str, renewed: datetime | None, lasts: timedelta, n
         renewed: by the holder's clock.
         lasts: how long the Lease is valid without a renewal.
         now: by our clock.
+        process: the kind of process that holds such a Lease.
     """
     subject = f"Lease {name}"
-    fix = "is a controller running? see its log"
+    fix = f"is a {process} running? see its log"
     if not holder:
-        return warning(subject, "no controller is the leader", fix)
+        return warning(subject, f"no {process} is the leader", fix)
     if not is_renewed(renewed, lasts, now):
         since = f"since {renewed:%Y-%m-%dT%H:%M:%SZ}" if renewed is not None else "yet"
         return warning(subject, f"{holder} is the leader, but has not renewed the Lease {since}", fix)

@@ -59,6 +59,13 @@ def agent_note(machine: Mapping[str, Any], *, has_programs: bool = False) -> str
     return f"{' or '.join(events)} gives a host back only if it runs the node agent" if events else ""
 
 
+def owner_first_notes(machine: Mapping[str, Any]) -> list[str]:
+    """Return the step that `ownerFirst` needs on a host; none without the field."""
+    if not _reclaim(machine).get("ownerFirst"):
+        return []
+    return ["for ownerFirst, an agent that you install by hand needs: 5spot-agent install --owner-first"]
+
+
 def hold_notes(machine: Mapping[str, Any]) -> list[str]:
     """Return what `awayFor` waits for, and which holds only a person ends."""
     reclaim = _reclaim(machine)

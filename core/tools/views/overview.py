@@ -9,7 +9,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.api.machine_status import reason_of
-from fivespot.core.tools.doctor.checks import Diagnosis, Grade
+from fivespot.core.tools.doctor.checks import Diagnosis, Grade, shortened
 from fivespot.core.tools.explanation import Explanation, verdicts
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.remarks import grouped, remark_on, statements
@@ -123,7 +123,7 @@ def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) 
     obstacles = obstacles or Obstacles()
     fleet = fleet.with_pauses(obstacles.pauses)
     statuses = (each.view.status for each in fleet.machines)
-    findings = (*obstacles.no_leader, *needs_attention(fleet, now))
+    findings = (*shortened(obstacles.outages.findings), *needs_attention(fleet, now))
     return Overview(
         fleet=fleet,
         start=now,

@@ -27,7 +27,7 @@ _LOGIND = "org.freedesktop.login1"
 class Guest(StoppedAtTheEnd):
     """A desk that has joined the cluster. The changes to its disk end with it."""
 
-    def __init__(self, system: Path, plane: ControlPlane) -> None:
+    def __init__(self, system: Path, plane: ControlPlane, cgroup_driver: str = "systemd") -> None:
         self._processes = SupervisedProcesses()
         self._folder = self._processes.folder
         self._plane = plane
@@ -35,6 +35,8 @@ class Guest(StoppedAtTheEnd):
         (self._ssh_port,) = free_ports(1)
         try:
             self._start(system)
+            if cgroup_driver == "cgroupfs":
+                self._use_cgroupfs()
             self._join()
         except BaseException as error:
             error.add_note(self._processes.log("qemu") + self._processes.log("console"))
@@ -145,6 +147,10 @@ class Guest(StoppedAtTheEnd):
             guestfwd=[{"str": f"tcp:{_SERVER}-cmd:busybox nc 127.0.0.1 {port}"}],
         )
         self._ask_qemu("netdev_add", type="hubport", id="uplink", hubid=0, netdev="net")
+
+    def _use_cgroupfs(self) -> None:
+        self.run("sed -i '/SystemdCgroup/s/true/false/' /etc/containerd/config.toml")
+        self.run("sed -i s/systemd/cgroupfs/ /var/lib/kubelet/config.yaml && systemctl restart containerd")
 
     def _join(self) -> None:
         key = self._folder / "key"

@@ -767,6 +767,9 @@ spec:
                 pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                 format: date-time
                 maxLength: 35
+              connectionKept:
+                description: 'Only while ChildClusterReachable is not True: whether the controller still has a connection by which it gives the host back.'
+                type: boolean
               returnDeadline:
                 description: From when a host that should be leaving is reported as lent too long.
                 type: string

@@ -1,0 +1,156 @@
+"""Read the Leases of controller and providers, and in an outage the requests that wait on Nodes.
+
+Many users may read none of them. That is no error, but it is reported.
+"""
+
+import asyncio
+import contextlib
+from collections.abc import Collection, Sequence
+from datetime import UTC, datetime, timedelta
+from typing import TYPE_CHECKING, Final
+
+import attrs
+
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, NotFound
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import LEASES, NODES, Object
+from fivespot.adapters.kube.client.sandbox_time import sandbox_time
+from fivespot.adapters.kube.doctor.access import unchecked
+from fivespot.adapters.kube.runtime.election.lease import read_lease
+from fivespot.core.decision.observation import MachineView, NodeView
+from fivespot.core.decision.reading.child_cluster import read_node
+from fivespot.core.names import LEADER_LEASE, PROVIDER_LEASE
+from fivespot.core.text import listed, one_line
+from fivespot.core.tools.doctor import checks
+from fivespot.core.tools.doctor.checks import Diagnosis
+from fivespot.core.tools.outages import (
+    Outages,
+    WaitingOwner,
+    missing_leader,
+    needed_providers,
+    no_lease,
+    node_name_of,
+    stopped_providers,
+    waiting_owners,
+)
+from fivespot.core.tools.remarks import grouped
+
+if TYPE_CHECKING:
+    from fivespot.adapters.kube.control.machine.children import ChildKey
+
+_FEW_NODES: Final = 20
+"""So many Nodes are read by name. A list would bring all Nodes of the cluster."""
+_CHILD_TIMEOUT: Final = 10.0
+
+
+async def read_outages(
+    gateway: Gateway, machines: Sequence[MachineView], lease_namespace: str, lease: str | None
+) -> Outages:
+    """Return which processes have stopped, or why that is unknown. `lease` is the controller's."""
+    # A sandbox runs its controllers without a Lease.
+    if not machines or await sandbox_time(gateway):
+        return Outages()
+    lease = lease or LEADER_LEASE
+    name = f"{lease_namespace}/{lease}"
+    try:
+        leases = await _leases_named(gateway, lease_namespace, lease)
+    except ApiError as error:
+        return Outages(unchecked=(unchecked(f"leader (Lease {name})", error),))
+    namespaces = {each["metadata"]["namespace"] for each in leases} or {lease_namespace}
+    of_providers = await read_providers(gateway, machines, namespaces)
+    return attrs.evolve(
+        of_providers,
+        no_leader=missing_leader([_state_of(each, "controller") for each in leases]),
+        unchecked=of_providers.unchecked if leases else (no_lease(name), *of_providers.unchecked),
+    )
+
+
+async def read_providers(
+    gateway: Gateway, machines: Sequence[MachineView], namespaces: Collection[str]
+) -> Outages:
+    """Return the providers that have stopped, by the Leases in these namespaces."""
+    if not any(map(needed_providers, machines)):
+        return Outages()
+    try:
+        leases = [each for name in sorted(namespaces) for each in await _leases_in(gateway, name)]
+    except ApiError as error:
+        return Outages(unchecked=(unchecked(f"provider (Lease {PROVIDER_LEASE})", error),))
+    states = [(each["metadata"]["name"], _state_of(each, "provider")) for each in leases]
+    return Outages(no_provider=stopped_providers(states, machines))
+
+
+async def with_waiting_owners(
+    gateway: Gateway, machines: Sequence[MachineView], outages: Outages, *, allow_local: bool
+) -> Outages:
+    """Add the requests that no controller answers. Without an outage, this reads nothing."""
+    blocked = [each for each in machines if outages.hides_requests(each) and node_name_of(each)]
+    if not blocked:
+        return outages
+    from fivespot.adapters.kube.control.machine.children import child_key  # noqa: PLC0415 - only in an outage
+
+    clusters = grouped(blocked, child_key).items()
+    results = await asyncio.gather(
+        *(_waiting_in(gateway, *each, allow_local=allow_local) for each in clusters)
+    )
+    unread = tuple(each for each in results if isinstance(each, Diagnosis))
+    waiting = (owner for each in results if not isinstance(each, Diagnosis) for owner in each)
+    return attrs.evolve(outages, waiting=tuple(waiting), unread_nodes=unread)
+
+
+async def nodes_named(gateway: Gateway, names: Collection[str]) -> dict[str, NodeView]:
+    """Return those of these Nodes that exist."""
+    selectors = [f"metadata.name={name}" for name in sorted(names)] if len(names) <= _FEW_NODES else [None]
+    bodies = [it for each in selectors for it in (await gateway.list(NODES, field_selector=each)).each()]
+    return {name: read_node(it) for it in bodies if (name := it["metadata"]["name"]) in names}
+
+
+async def _waiting_in(
+    gateway: Gateway, cluster: "ChildKey", machines: Sequence[MachineView], *, allow_local: bool
+) -> list[WaitingOwner] | Diagnosis:
+    """Return the requests on the Nodes of one cluster, or why they are unknown."""
+    from fivespot.adapters.kube.doctor.child_clusters import child_gateway  # noqa: PLC0415 - only in an outage
+
+    names = set(map(node_name_of, machines))
+    try:
+        if not cluster.secret:
+            return list(waiting_owners(machines, await nodes_named(gateway, names)))
+        async with (
+            asyncio.timeout(_CHILD_TIMEOUT),
+            await child_gateway(gateway, cluster, allow_local=allow_local) as child,
+        ):
+            return list(waiting_owners(machines, await nodes_named(child, names)))
+    # A tenant may have written anything into the Secret.
+    except Exception as error:  # noqa: BLE001
+        why = one_line(str(error)) or f"no answer within {_CHILD_TIMEOUT:g} s"
+    where = f" in the cluster of Secret {cluster.namespace}/{cluster.secret}" if cluster.secret else ""
+    fix = "look for the annotation 5spot.finos.org/reclaim-requested on these Nodes, or ask their owners"
+    return checks.warning(
+        f"requests on the Nodes {listed(names)}{where}", f"could not be checked: {why}", fix
+    )
+
+
+async def _leases_named(gateway: Gateway, namespace: str, name: str) -> list[Object]:
+    """Return the Leases of this name in all namespaces; without that permission, the one in `namespace`."""
+    with contextlib.suppress(Forbidden):
+        return list((await gateway.list(LEASES, field_selector=f"metadata.name={name}")).each())
+    return await _lease_or_none(gateway, namespace, name)
+
+
+async def _leases_in(gateway: Gateway, namespace: str) -> list[Object]:
+    """Return the Leases of a namespace; without that permission, the usual one of the providers."""
+    with contextlib.suppress(Forbidden):
+        return list((await gateway.list(LEASES, namespace)).each())
+    return await _lease_or_none(gateway, namespace, PROVIDER_LEASE)
+
+
+async def _lease_or_none(gateway: Gateway, namespace: str, name: str) -> list[Object]:
+    with contextlib.suppress(NotFound):
+        return [await gateway.get(LEASES, namespace, name)]
+    return []
+
+
+def _state_of(body: Object, process: str) -> Diagnosis:
+    lease = read_lease(body)
+    name = f"{body['metadata']['namespace']}/{body['metadata']['name']}"
+    lasts = timedelta(seconds=lease.duration)
+    return checks.leader(name, lease.holder, lease.renewed, lasts, datetime.now(UTC), process=process)

@@ -1,0 +1,158 @@
+"""`5spot reclaim status`: the reclaimed machines, and in an outage the owners who wait."""
+
+import asyncio
+
+import attrs
+import click
+
+from fivespot.cli.machines import MachineResult, Outcomes, echo_notes, worded
+from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options, local_child_option
+from fivespot.cli.options.election import lease_options
+from fivespot.cli.options.selection import machines_argument, selection_options
+from fivespot.cli.output import columns, echo_json, echo_remarks, instant_or_null, output_option
+from fivespot.cli.terminal import progress
+from fivespot.cli.views.words import outages_as_json
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.decision.observation import MachineView
+from fivespot.core.decision.reclaim import messages
+from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, release_command
+from fivespot.core.instant import format_instant
+from fivespot.core.names import LEADER_LEASE
+from fivespot.core.text import listed, one_line
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.outages import Outages, WaitingOwner, node_outage
+from fivespot.core.tools.selection import Selection
+
+
+@click.command("status", short_help="List the reclaimed machines.")
+@machines_argument
+@selection_options("all namespaces")
+@output_option("table", "json")
+@cluster_and_user_options
+@lease_options(LEADER_LEASE)
+@local_child_option
+def command(
+    selection: Selection,
+    output: str,
+    cluster: ClusterAccess,
+    lease_name: str | None,
+    lease_namespace: str,
+    allow_local_child: bool,
+) -> None:
+    """List the reclaimed machines, with the reason, start and end of each reclaim, and the command that
+    releases the machine.
+
+    In an outage, the command warns you, and names the owners whose requests wait. The state of a plain Node
+    that the controller cannot act on is `unknown`.
+    """
+    wanted = attrs.evolve(selection, all_namespaces=not selection.scope())
+
+    async def read() -> tuple[Fleet, Outages]:
+        from fivespot.adapters.kube.client.fleet import read_machines  # noqa: PLC0415 - not for --help
+        from fivespot.adapters.kube.doctor.outages import read_outages, with_waiting_owners  # noqa: PLC0415
+
+        async with await cluster.connect() as gateway:
+            with progress("reading machines"):
+                fleet = await read_machines(gateway, wanted)
+                views = [each.view for each in fleet.machines]
+                outages = await read_outages(gateway, views, lease_namespace, lease_name)
+                return fleet, await with_waiting_owners(
+                    gateway, views, outages, allow_local=allow_local_child
+                )
+
+    fleet, outages = asyncio.run(read())
+    for problem in fleet.problems:
+        click.echo(f"Warning: {problem}", err=True)
+    machines = [each.view for each in fleet.machines]
+    found = [(out, _state(machine, out)) for machine in machines if (out := reclaimed(machine)) is not None]
+    if output == "json":
+        echo_json({"machines": [_as_json(*each) for each in found], **_outages_as_json(machines, outages)})
+    else:
+        _print_table(found, outages)
+        for machine in machines:
+            _print_running_pods(machine)
+    # It has changed nothing, but shares the warnings of the commands that do.
+    stuck = [
+        MachineResult(machine.metadata.key, "unchanged", "", warning=outage.warning)
+        for machine in machines
+        if (outage := node_outage(machine))
+    ]
+    echo_notes(Outcomes(stuck, outages))
+    echo_remarks(warnings=(one_line(each.finding.message) for each in outages.waiting))
+
+
+def _state(machine: MachineView, out: ReclaimedMachine) -> str:
+    if machine.intent.node_name and node_outage(machine):
+        return "unknown"
+    return "leaving" if out.leaving else "out"
+
+
+def _outages_as_json(machines: list[MachineView], outages: Outages) -> dict[str, object]:
+    found = {
+        "outages": {each.metadata.key: causes for each in machines if (causes := outages.causes(each))},
+        "waiting": [*map(_waiting_as_json, outages.waiting)],
+    }
+    return outages_as_json(outages) | {key: values for key, values in found.items() if values}
+
+
+def _waiting_as_json(owner: WaitingOwner) -> dict[str, object]:
+    return {
+        "machine": owner.machine,
+        "node": owner.node,
+        "reason": owner.request.reason,
+        "since": instant_or_null(owner.request.at),
+    }
+
+
+def _as_json(out: ReclaimedMachine, state: str) -> dict[str, object]:
+    return {
+        "machine": f"{out.namespace}/{out.name}",
+        "state": state,
+        "reason": out.reason,
+        "since": format_instant(out.since),
+        "until": instant_or_null(out.until),
+        "nextWindow": out.next_window,
+        "runningPods": out.running_pods,
+        **({"ends": out.ends} if out.ends else {}),
+        **({"keptUntil": format_instant(out.kept_until)} if out.kept_until else {}),
+    }
+
+
+def _until(out: ReclaimedMachine) -> str:
+    ends = (out.owner_event, format_instant(out.until) if out.until else "", "next window" * out.next_window)
+    kept = f"; the owner keeps it until {format_instant(out.kept_until)}" if out.kept_until else ""
+    return (", or ".join(filter(None, ends)) or "you release it") + kept
+
+
+def _print_table(found: list[tuple[ReclaimedMachine, str]], outages: Outages) -> None:
+    rows = [
+        (
+            f"{out.namespace}/{out.name}",
+            state,
+            out.reason,
+            format_instant(out.since.replace(microsecond=0)),
+            _until(out),
+            release_command(out.namespace, out.name),
+        )
+        for out, state in found
+    ]
+    head = ("MACHINE", "STATE", "REASON", "SINCE", "UNTIL", "RELEASE WITH")
+    if rows:
+        click.echo("\n".join(columns([head, *rows])))
+    elif outages.no_leader or outages.waiting or outages.unread_nodes:
+        click.echo("No reclaim is on record, but an outage keeps requests from being answered.")
+    else:
+        click.echo("No machine is reclaimed.")
+
+
+def _print_running_pods(machine: MachineView) -> None:
+    if (out := reclaimed(machine)) is None:
+        return
+    # A hold begins before the kubelet of a plain Node has confirmed the end of its pods.
+    if found := condition(machine.status.conditions, reasons.NODE_UNDISTURBED):
+        click.echo(f"{machine.metadata.key}: {one_line(found.message)}", err=True)
+    if pods := out.running_pods:
+        staying = f"these pods may still run on the closed Node: {listed(pods, 10)}"
+        running = worded(machine, messages.running_until_reset(pods), staying)
+        click.echo(f"{machine.metadata.key}: {one_line(running)}", err=True)

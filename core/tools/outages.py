@@ -1,0 +1,218 @@
+"""Will a command take effect? All commands that change or report a loan ask this module (ADR/0071).
+
+It reads Leases, and fields and reasons of a status. It only quotes the message of a condition.
+"""
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from enum import StrEnum
+from typing import Final, NamedTuple
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.kinds import COMPOSITE
+from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.observation import MachineView, NodeView
+from fivespot.core.decision.plain_node.consent import LEFT_ALONE
+from fivespot.core.decision.reclaim.request import request_on
+from fivespot.core.deprecated.conditions import reports_kept_connection
+from fivespot.core.instant import format_instant
+from fivespot.core.names import PROVIDER_LEASE
+from fivespot.core.protocol.request import Request
+from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.tools.doctor.checks import Diagnosis, Grade, warning
+
+BY_HAND: Final = "to give a host back by hand, see docs/runbook.md#fivespotlenthostoutofreach"
+_OLD_LEASE: Final = "if it runs with --no-leader-elect, delete this Lease"
+
+
+class Cause(StrEnum):
+    """Why a machine does not follow its rules. The values are for JSON."""
+
+    NO_LEADER = "NoLeader"
+    NO_PROVIDER = "NoProvider"
+    NODE_LEFT_ALONE = "NodeLeftAlone"
+    NODE_OUT_OF_REACH = "NodeOutOfReach"
+
+
+class NodeOutage(NamedTuple):
+    """Why the controller cannot act on a machine's Node. `why` is from the status."""
+
+    cause: Cause
+    why: str
+
+    @property
+    def warning(self) -> str:
+        """A sentence whose subject is the machine."""
+        if self.cause is Cause.NODE_LEFT_ALONE:
+            fact = "has a Node that the controller may not touch"
+        else:
+            fact = "belongs to a cluster that the controller cannot reach"
+        return f"{fact}, so it ends no pod there: {self.why}; {BY_HAND}"
+
+
+class WaitingOwner(NamedTuple):
+    """A request that is on the Node of the machine with this key, during an outage."""
+
+    machine: str
+    node: str
+    request: Request
+
+    @property
+    def finding(self) -> Diagnosis:
+        """The same for `status` and `doctor`."""
+        since = f" since {format_instant(at)}" if (at := self.request.at) else ""
+        text = f"{self.machine} is requested back{since}, without an answer: {self.request.reason}"
+        return Diagnosis(Grade.WARNING, "Owner waits", text, BY_HAND, (self.machine,))
+
+
+@attrs.frozen(kw_only=True)
+class Outages:
+    """What has stopped in one cluster.
+
+    Attributes:
+        no_leader: empty if a controller leads, or if that is unknown.
+        no_provider: the stopped providers that the machines need.
+        waiting: the unanswered requests, if they were looked for.
+        unchecked: the checks that could not be made. With any, no command gives an all-clear.
+        unread_nodes: the clusters in which more owners may wait.
+    """
+
+    no_leader: tuple[Diagnosis, ...] = ()
+    no_provider: tuple[Diagnosis, ...] = ()
+    waiting: tuple[WaitingOwner, ...] = ()
+    unchecked: tuple[Diagnosis, ...] = ()
+    unread_nodes: tuple[Diagnosis, ...] = ()
+
+    @property
+    def findings(self) -> tuple[Diagnosis, ...]:
+        """What has stopped, and who waits."""
+        return (*self.no_leader, *self.no_provider, *(each.finding for each in self.waiting))
+
+    @property
+    def warnings(self) -> list[str]:
+        """A sentence for each stopped process, with what to do."""
+        return [
+            *(f"{it.subject}: {it.message}. Start the controller; {BY_HAND}" for it in self.no_leader),
+            *(f"{it.subject}: {it.message}. Start the provider" for it in self.no_provider),
+        ]
+
+    def causes(self, machine: MachineView) -> list[Cause]:
+        """Return all that keeps this machine from following its rules."""
+        causes = [Cause.NO_LEADER] if self.no_leader else []
+        if any(machine.metadata.key in each.machines for each in self.no_provider):
+            causes.append(Cause.NO_PROVIDER)
+        if outage := node_outage(machine):
+            causes.append(outage.cause)
+        return causes
+
+    def blocks(self, machine: MachineView) -> bool:
+        """Whether an override or a release has no effect now.
+
+        Neither needs a provider, and Cluster API removes a host also if its Node is out of our reach.
+        """
+        return bool(self.no_leader or (machine.intent.node_name and node_outage(machine)))
+
+    def hides_requests(self, machine: MachineView) -> bool:
+        """Whether a request on the machine's Node gets no answer, and so does not show in its status."""
+        return bool(self.no_leader or node_outage(machine))
+
+
+def node_outage(machine: MachineView) -> NodeOutage | None:
+    """Return why the controller cannot act on the machine's Node; None if the status names no cause.
+
+    A lost kubeconfig is no cause while the controller keeps its connection to the cluster.
+    """
+    status = machine.status
+    ready = condition(status.conditions, reasons.READY)
+    if machine.intent.node_name and ready is not None and ready.reason in LEFT_ALONE:
+        return NodeOutage(Cause.NODE_LEFT_ALONE, ready.message)
+    reachable = condition(status.conditions, reasons.CHILD_CLUSTER_REACHABLE)
+    if reachable is None or reachable.status == "True":
+        return None
+    is_kept = reports_kept_connection(reachable) if status.connection_kept is None else status.connection_kept
+    return None if is_kept else NodeOutage(Cause.NODE_OUT_OF_REACH, reachable.message)
+
+
+def why_pods_stay(machine: MachineView) -> str:
+    """Return why the controller certainly ends no pod of the machine; empty if the status shows no cause.
+
+    A Node that was closed before it went out of reach probably has none.
+    """
+    outage = node_outage(machine)
+    if outage is None or not (outage.cause is Cause.NODE_LEFT_ALONE or is_lent(machine.status)):
+        return ""
+    return outage.why
+
+
+def missing_leader(leases: Sequence[Diagnosis]) -> tuple[Diagnosis, ...]:
+    """Return the findings about the Leases of all namespaces, unless one of them has a leader."""
+    if any(each.level is Grade.OK for each in leases):
+        return ()
+    effect = "without a leader, no machine joins or leaves"
+    return tuple(warning(it.subject, f"{it.message}; {effect}", f"{it.fix}; {_OLD_LEASE}") for it in leases)
+
+
+def no_lease(name: str) -> Diagnosis:
+    """Return that the leader is unknown. A controller without leader election has no Lease."""
+    fix = (
+        "none, if the controller runs with --no-leader-elect; else start it, "
+        "or name its Lease with --lease-name and --lease-namespace"
+    )
+    return warning(f"leader (Lease {name})", "the Lease does not exist, so no controller may be running", fix)
+
+
+def needed_providers(machine: MachineView) -> Collection[str]:
+    """Return the names of our providers on which the machine's schedule may depend."""
+    reference = machine.intent.schedule
+    if reference is None or reference.kind not in BY_KIND:
+        return ()
+    kinds = BY_KIND if reference.kind == COMPOSITE.name else (reference.kind,)
+    return [BY_KIND[kind].name for kind in kinds]
+
+
+def stopped_providers(
+    leases: Sequence[tuple[str, Diagnosis]], machines: Iterable[MachineView]
+) -> tuple[Diagnosis, ...]:
+    """Return a finding for each Lease of a provider that a machine needs, and that no other Lease replaces.
+
+    `leases` has the name and the state of each Lease. A provider that never had one is not found here: its
+    schedules have no answer, or it runs without an election.
+    """
+    running = [name for name, state in leases if state.level is Grade.OK]
+    needs = {
+        machine.metadata.key: [
+            provider
+            for provider in needed_providers(machine)
+            if not any(_covers(name, provider) for name in running)
+        ]
+        for machine in machines
+    }
+    effect = "without a provider, no window opens or closes"
+    return tuple(
+        Diagnosis(
+            Grade.WARNING, state.subject, f"{state.message}; {effect}", f"{state.fix}; {_OLD_LEASE}", keys
+        )
+        for name, state in leases
+        if (keys := tuple(key for key, lacks in needs.items() if any(_covers(name, it) for it in lacks)))
+    )
+
+
+def _covers(lease: str, provider: str) -> bool:
+    """Whether the holder of a Lease runs this provider. Its name lists them, unless it has all."""
+    return lease == PROVIDER_LEASE or (lease.startswith(f"{PROVIDER_LEASE}-") and f"-{provider}" in lease)
+
+
+def node_name_of(machine: MachineView) -> str:
+    """Return the name of the Node on which its owner's request would be; empty without one."""
+    joined = machine.status.node_ref
+    return machine.intent.node_name or (joined.name if joined is not None else "")
+
+
+def waiting_owners(machines: Iterable[MachineView], nodes: Mapping[str, NodeView]) -> Iterator[WaitingOwner]:
+    """Yield the requests on these Nodes. A controller removes each one that it has carried out."""
+    for machine in machines:
+        name = node_name_of(machine)
+        if request := request_on(nodes.get(name)):
+            yield WaitingOwner(machine.metadata.key, name, request)

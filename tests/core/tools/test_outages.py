@@ -1,0 +1,47 @@
+"""Which provider has stopped, and which Node is out of reach. tests/cli/test_outages.py has the commands."""
+
+import pytest
+
+from fivespot.core.decision.reading import read_machine
+from fivespot.core.reconcile.access import KEPT
+from fivespot.core.tools.doctor.checks import ok, warning
+from fivespot.core.tools.outages import node_outage, stopped_providers
+from tests.support import builders
+
+ALL = "5spot-provider"
+
+
+@pytest.mark.parametrize(
+    ("kind", "running", "stopped", "named"),
+    [
+        ("TimeBasedSpotSchedule", [], [ALL], [ALL]),
+        ("TimeBasedSpotSchedule", [ALL], [f"{ALL}-time-based"], []),
+        ("TimeBasedSpotSchedule", [f"{ALL}-time-based-manual"], [ALL], []),
+        ("TimeBasedSpotSchedule", [f"{ALL}-manual"], [ALL], [ALL]),
+        ("TimeBasedSpotSchedule", [], [f"{ALL}-manual", "other-time-based"], []),
+        ("TimeBasedSpotSchedule", [], [], []),
+        ("CompositeSpotSchedule", [f"{ALL}-composite"], [f"{ALL}-manual"], [f"{ALL}-manual"]),
+        ("WeatherSchedule", [], [ALL], []),
+    ],
+)
+def test_provider_is_named_if_a_machine_needs_it(kind, running, stopped, named):
+    machine = read_machine(builders.scheduled_machine("desk", schedule=builders.reference("nights", kind)))
+    leases = [(it, ok(it, "")) for it in running] + [(it, warning(it, "", "")) for it in stopped]
+    assert [it.subject for it in stopped_providers(leases, [machine])] == named
+
+
+@pytest.mark.parametrize(
+    ("field", "message", "is_out_of_reach"),
+    [(True, "other words", False), (False, KEPT, True), (None, KEPT, False), (None, "other words", True)],
+)
+def test_kept_connection_is_read_from_its_field(field, message, is_out_of_reach):
+    """Only a status of 0.5.0 or earlier lacks the field."""
+    lost = {
+        "type": "ChildClusterReachable",
+        "status": "Unknown",
+        "reason": "KubeconfigMissing",
+        "message": message,
+        "lastTransitionTime": "2026-03-02T12:00:00Z",
+    }
+    stored = builders.scheduled_machine("desk") | {"status": {"conditions": [lost], "connectionKept": field}}
+    assert (node_outage(read_machine(stored)) is not None) is is_out_of_reach
