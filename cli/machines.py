@@ -163,7 +163,8 @@ def _checked(result: MachineResult, machine: MachineView, outages: Outages) -> M
     if result.told_if_blocked and outages.blocks(machine):
         result = attrs.evolve(result, told=result.told_if_blocked)
     outage = node_outage(machine)
-    if outage is None or (result.result == "failed" and outage.why in result.told):
+    # Do not quote the same cause twice.
+    if outage is None or outage.why in result.told:
         return result
     return attrs.evolve(result, warning=". It also ".join(filter(None, (outage.warning, result.warning))))
 

@@ -1,6 +1,5 @@
 """Reads where the kubelet and the pods of a host run. `core.agent.owner.ending_pods` has the rules."""
 
-import re
 from pathlib import Path
 from typing import Final
 
@@ -12,7 +11,6 @@ from fivespot.core.agent.owner.ending_pods import HostProcess
 from fivespot.core.distributions import DISTRIBUTIONS, KUBELET_PROCESSES
 
 _ENABLED: Final = Path("/etc/systemd/system/multi-user.target.wants")
-_OF_ROOT: Final = re.compile(rb"^Uid:\s+0\s", re.MULTILINE)
 
 
 def host_processes(procfs: Procfs) -> list[HostProcess]:
@@ -22,9 +20,7 @@ def host_processes(procfs: Procfs) -> list[HostProcess]:
         stat = files.stat_or_none()
         if stat is None or stat.state in DEAD:
             return None
-        # Any user can give a program the name of a kubelet, also in a service such as cron.
-        is_kubelet = stat.comm in KUBELET_PROCESSES and bool(_OF_ROOT.search(files.content("status") or b""))
-        return HostProcess(files.content("cgroup") or b"", is_kubelet)
+        return HostProcess(files.content("cgroup") or b"", stat.comm in KUBELET_PROCESSES)
 
     return call(lambda: [found for pid in procfs.pids() if (found := read(ProcessFiles(procfs.root, pid)))])
 

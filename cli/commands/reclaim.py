@@ -230,7 +230,8 @@ async def _release(
         told = (
             f"would be released from its reclaim: {out.reason}{owner_first(machine) * bool(out.kept_until)}"
         )
-        return MachineResult(key, "changed", told, warning=warning)
+        blocked = "would have its release, but the controller cannot carry it out now"
+        return MachineResult(key, "changed", told, warning=warning, told_if_blocked=blocked)
     machine = await patch_machine(gateway, machine, stored, change)
     if out.leaving:
         leaving = worded(machine, "leaving its cluster", "closing its Node")

@@ -76,7 +76,7 @@ def warn_of_outages(outages: Outages) -> None:
 
 
 def outages_as_json(outages: Outages) -> dict[str, object]:
-    """Return the same for scripts. On a healthy cluster, it adds no key."""
+    """Return the same for scripts. It adds no key if the Leases show a healthy cluster."""
     unchecked = [finding_as_json(each) for each in (*outages.unchecked, *outages.unread_nodes)]
     found = {"warnings": outages.warnings, "unchecked": unchecked}
     return {key: values for key, values in found.items() if values}

@@ -30,7 +30,12 @@ def lost_access(status: ScheduledMachineStatus) -> Condition | None:
     ready = condition(status.conditions, reasons.READY)
     if ready is not None and ready.reason in (reasons.NO_CONSENT, reasons.NODE_REFUSED):
         return ready
-    reachable = condition(status.conditions, reasons.CHILD_CLUSTER_REACHABLE)
+    return unreachable(status.conditions)
+
+
+def unreachable(conditions: tuple[Condition, ...]) -> Condition | None:
+    """Return ChildClusterReachable, unless it is True or absent."""
+    reachable = condition(conditions, reasons.CHILD_CLUSTER_REACHABLE)
     return reachable if reachable is not None and reachable.status != "True" else None
 
 

@@ -3,7 +3,7 @@
 It reads Leases, and fields and reasons of a status. It only quotes the message of a condition.
 """
 
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from enum import StrEnum
 from typing import Final, NamedTuple
 
@@ -12,19 +12,20 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.kinds import COMPOSITE
-from fivespot.core.decision.lending import is_lent
+from fivespot.core.decision.lending import is_lent, unreachable
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.plain_node.consent import LEFT_ALONE
-from fivespot.core.decision.reclaim.request import request_on
+from fivespot.core.decision.reclaim.request import held, may_be_handled, request_on
 from fivespot.core.deprecated.conditions import reports_kept_connection
 from fivespot.core.instant import format_instant
 from fivespot.core.names import PROVIDER_LEASE
 from fivespot.core.protocol.request import Request
-from fivespot.core.provider.kinds import BY_KIND
+from fivespot.core.provider.kinds import BY_KIND, PROVIDER_KINDS
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade, warning
 
 BY_HAND: Final = "to give a host back by hand, see docs/runbook.md#fivespotlenthostoutofreach"
 _OLD_LEASE: Final = "if it runs with --no-leader-elect, delete this Lease"
+_OLD_PROVIDER_LEASE: Final = "if it runs with --no-leader-elect or another Lease, delete this one"
 
 
 class Cause(StrEnum):
@@ -41,6 +42,8 @@ class NodeOutage(NamedTuple):
 
     cause: Cause
     why: str
+    has_node: bool = True
+    """False for a machine of Cluster API between two loans."""
 
     @property
     def warning(self) -> str:
@@ -49,7 +52,9 @@ class NodeOutage(NamedTuple):
             fact = "has a Node that the controller may not touch"
         else:
             fact = "belongs to a cluster that the controller cannot reach"
-        return f"{fact}, so it ends no pod there: {self.why}; {BY_HAND}"
+        if not self.has_node:
+            return f"{fact}, so it may be unable to join: {self.why}"
+        return f"{fact}, so no pod is ended there: {self.why}; {BY_HAND}"
 
 
 class WaitingOwner(NamedTuple):
@@ -75,7 +80,7 @@ class Outages:
         no_leader: empty if a controller leads, or if that is unknown.
         no_provider: the stopped providers that the machines need.
         waiting: the unanswered requests, if they were looked for.
-        unchecked: the checks that could not be made. With any, no command gives an all-clear.
+        unchecked: the checks that could not be made. Each command warns of them.
         unread_nodes: the clusters in which more owners may wait.
     """
 
@@ -94,8 +99,14 @@ class Outages:
     def warnings(self) -> list[str]:
         """A sentence for each stopped process, with what to do."""
         return [
-            *(f"{it.subject}: {it.message}. Start the controller; {BY_HAND}" for it in self.no_leader),
-            *(f"{it.subject}: {it.message}. Start the provider" for it in self.no_provider),
+            *(
+                f"{it.subject}: {it.message}. Start the controller; {_OLD_LEASE}; {BY_HAND}"
+                for it in self.no_leader
+            ),
+            *(
+                f"{it.subject}: {it.message}. Start the provider; {_OLD_PROVIDER_LEASE}"
+                for it in self.no_provider
+            ),
         ]
 
     def causes(self, machine: MachineView) -> list[Cause]:
@@ -128,11 +139,11 @@ def node_outage(machine: MachineView) -> NodeOutage | None:
     ready = condition(status.conditions, reasons.READY)
     if machine.intent.node_name and ready is not None and ready.reason in LEFT_ALONE:
         return NodeOutage(Cause.NODE_LEFT_ALONE, ready.message)
-    reachable = condition(status.conditions, reasons.CHILD_CLUSTER_REACHABLE)
-    if reachable is None or reachable.status == "True":
+    if (lost := unreachable(status.conditions)) is None:
         return None
-    is_kept = reports_kept_connection(reachable) if status.connection_kept is None else status.connection_kept
-    return None if is_kept else NodeOutage(Cause.NODE_OUT_OF_REACH, reachable.message)
+    is_kept = reports_kept_connection(lost) if status.connection_kept is None else status.connection_kept
+    has_node = bool(machine.intent.node_name) or is_lent(status)
+    return None if is_kept else NodeOutage(Cause.NODE_OUT_OF_REACH, lost.message, has_node)
 
 
 def why_pods_stay(machine: MachineView) -> str:
@@ -163,40 +174,32 @@ def no_lease(name: str) -> Diagnosis:
     return warning(f"leader (Lease {name})", "the Lease does not exist, so no controller may be running", fix)
 
 
-def needed_providers(machine: MachineView) -> Collection[str]:
-    """Return the names of our providers on which the machine's schedule may depend."""
+def provider_of(machine: MachineView) -> str:
+    """Return the name of our provider for the machine's schedule; empty for a kind of a third party."""
     reference = machine.intent.schedule
-    if reference is None or reference.kind not in BY_KIND:
-        return ()
-    kinds = BY_KIND if reference.kind == COMPOSITE.name else (reference.kind,)
-    return [BY_KIND[kind].name for kind in kinds]
+    return BY_KIND[reference.kind].name if reference is not None and reference.kind in BY_KIND else ""
 
 
 def stopped_providers(
-    leases: Sequence[tuple[str, Diagnosis]], machines: Iterable[MachineView]
-) -> tuple[Diagnosis, ...]:
-    """Return a finding for each Lease of a provider that a machine needs, and that no other Lease replaces.
+    leases: Sequence[tuple[str, Diagnosis]], machines: Sequence[MachineView]
+) -> Iterator[Diagnosis]:
+    """Yield a finding for each Lease of a provider that a machine needs, and that no other Lease replaces.
 
     `leases` has the name and the state of each Lease. A provider that never had one is not found here: its
     schedules have no answer, or it runs without an election.
     """
     running = [name for name, state in leases if state.level is Grade.OK]
-    needs = {
-        machine.metadata.key: [
-            provider
-            for provider in needed_providers(machine)
-            if not any(_covers(name, provider) for name in running)
-        ]
-        for machine in machines
-    }
-    effect = "without a provider, no window opens or closes"
-    return tuple(
-        Diagnosis(
-            Grade.WARNING, state.subject, f"{state.message}; {effect}", f"{state.fix}; {_OLD_LEASE}", keys
-        )
-        for name, state in leases
-        if (keys := tuple(key for key, lacks in needs.items() if any(_covers(name, it) for it in lacks)))
-    )
+    unserved = {it.name for it in PROVIDER_KINDS if not any(_covers(name, it.name) for name in running)}
+    for name, state in leases:
+        affected = {provider for provider in unserved if _covers(name, provider)}
+        # A composite may depend on each provider that has a process of its own.
+        if affected and name != PROVIDER_LEASE:
+            affected.add(BY_KIND[COMPOSITE.name].name)
+        if keys := tuple(each.metadata.key for each in machines if provider_of(each) in affected):
+            message = f"{state.message}; without a provider, no window opens or closes"
+            yield Diagnosis(
+                Grade.WARNING, state.subject, message, f"{state.fix}; {_OLD_PROVIDER_LEASE}", keys
+            )
 
 
 def _covers(lease: str, provider: str) -> bool:
@@ -211,8 +214,10 @@ def node_name_of(machine: MachineView) -> str:
 
 
 def waiting_owners(machines: Iterable[MachineView], nodes: Mapping[str, NodeView]) -> Iterator[WaitingOwner]:
-    """Yield the requests on these Nodes. A controller removes each one that it has carried out."""
+    """Yield the requests on these Nodes, except those that a reclaim has answered."""
     for machine in machines:
         name = node_name_of(machine)
-        if request := request_on(nodes.get(name)):
+        request = request_on(nodes.get(name))
+        record = machine.status.reclaim
+        if request is not None and not (held(record) and may_be_handled(request, record)):
             yield WaitingOwner(machine.metadata.key, name, request)

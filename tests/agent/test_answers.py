@@ -142,9 +142,8 @@ def test_request_without_an_answer_gets_commands(tmp_path: Path, is_offline: boo
     processes = tmp_path / "processes"
     fake_process(processes, 5, comm=b"sh", cgroup=SYSTEMD_POD)
     # The first is a user's program in the service of cron.
-    for pid, service, uid in ((6, b"cron", 1000), (7, b"k3s-agent", 0)):
+    for pid, service in ((6, b"cron"), (7, b"k3s-agent")):
         fake_process(processes, pid, comm=b"k3s-agent", cgroup=b"0::/system.slice/%s.service\n" % service)
-        (processes / f"{pid}/status").write_text(f"Name:\tk3s-agent\nUid:\t{uid}\t{uid}\t{uid}\t{uid}\n")
 
     async def story(scene: Scene) -> None:
         lend(scene, 3600)

@@ -17,7 +17,7 @@ from tests.support.guest.system import NAME
 from tests.support.node.pods import pod
 
 _PODS = 10
-_RUNS = 7
+_RUNS = 31
 _BURN = "until [ -e /start/now ]; do sleep 5; done; while :; do :; done"
 """Pods that were busy from the beginning would delay the start of the others."""
 _PROGRAM = f"""

@@ -24,7 +24,7 @@ HELD = "desk-2"
 REPORTS = ("status", f"explain {DESK}", "reclaim status")
 CHANGES = {
     f"reclaim request {DESK}": "will (close|leave)|would (close|leave)",
-    f"reclaim release {HELD}": "is released",
+    f"reclaim release {HELD}": "(is|would be) released",
     f"override {DESK} off": "(is|would be) kept",
     f"override {DESK} on": "(is|would be) kept",
     f"override {DESK} --clear": "",

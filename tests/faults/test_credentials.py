@@ -438,7 +438,7 @@ def test_gateway_closed_during_a_renewal_leaves_nothing_open(
             await get(gateway)
             (tmp_path / "quick").unlink()
             files.put("kubeconfig", files.kubeconfig.read_bytes())
-            gateway._credentials.doubt()
+            gateway._credentials.check_at_next_request()
             asking = asyncio.ensure_future(get(gateway))
             while not (tmp_path / "begun").exists():  # noqa: ASYNC110 - wait for another process
                 await asyncio.sleep(0.001)

@@ -163,7 +163,7 @@ class NewestCredentials:
         self._reloading = asyncio.Lock()
         self._check_at = time.monotonic() + _CHECK_INTERVAL
 
-    def doubt(self) -> None:
+    def check_at_next_request(self) -> None:
         """Check the files at the next request: the server has refused the credentials."""
         self._check_at = 0.0
 

@@ -223,7 +223,7 @@ class Gateway(Operations):
 
     def _report(self, verb: str, code: int) -> None:
         if code == _UNAUTHORIZED:
-            self._credentials.doubt()
+            self._credentials.check_at_next_request()
         self.answered(verb, code)
 
     def _heard(self) -> None:

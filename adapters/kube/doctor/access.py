@@ -158,7 +158,7 @@ def unread(subject: str, error: FivespotError) -> Diagnosis:
     return warning(subject, f"could not be checked: {error}", fix or "try again")
 
 
-def unchecked(subject: str, error: ApiError) -> Diagnosis:
+def not_checked(subject: str, error: ApiError) -> Diagnosis:
     """Return that a read has failed. A tenant sees a refusal at every call, so its text is short."""
     if isinstance(error, Forbidden):
         return warning(subject, "could not be checked: you lack the permission", error.advice())

@@ -10,7 +10,7 @@ import attrs
 
 from fivespot.adapters.kube.client.errors import ApiError, KindNotServed, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.doctor.access import unchecked
+from fivespot.adapters.kube.doctor.access import not_checked
 from fivespot.adapters.kube.doctor.outages import nodes_named, read_outages, with_waiting_owners
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import NodeView
@@ -60,7 +60,7 @@ async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pa
                     for body in (await gateway.list(resource, namespace, label)).each():
                         pauses.add(kind, body)
             except ApiError as error:
-                unread[kind] = unchecked(f"pause of {kind}s", error)
+                unread[kind] = not_checked(f"pause of {kind}s", error)
     return pauses, list(unread.values())
 
 
@@ -71,4 +71,4 @@ async def read_nodes(
     try:
         return await nodes_named(gateway, names), []
     except ApiError as error:
-        return None, [unchecked("Nodes of new machines", error)]
+        return None, [not_checked("Nodes of new machines", error)]

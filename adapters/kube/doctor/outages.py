@@ -15,7 +15,7 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import LEASES, NODES, Object
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
-from fivespot.adapters.kube.doctor.access import unchecked
+from fivespot.adapters.kube.doctor.access import not_checked
 from fivespot.adapters.kube.runtime.election.lease import read_lease
 from fivespot.core.decision.observation import MachineView, NodeView
 from fivespot.core.decision.reading.child_cluster import read_node
@@ -27,9 +27,9 @@ from fivespot.core.tools.outages import (
     Outages,
     WaitingOwner,
     missing_leader,
-    needed_providers,
     no_lease,
     node_name_of,
+    provider_of,
     stopped_providers,
     waiting_owners,
 )
@@ -55,7 +55,7 @@ async def read_outages(
     try:
         leases = await _leases_named(gateway, lease_namespace, lease)
     except ApiError as error:
-        return Outages(unchecked=(unchecked(f"leader (Lease {name})", error),))
+        return Outages(unchecked=(not_checked(f"leader (Lease {name})", error),))
     namespaces = {each["metadata"]["namespace"] for each in leases} or {lease_namespace}
     of_providers = await read_providers(gateway, machines, namespaces)
     return attrs.evolve(
@@ -69,14 +69,14 @@ async def read_providers(
     gateway: Gateway, machines: Sequence[MachineView], namespaces: Collection[str]
 ) -> Outages:
     """Return the providers that have stopped, by the Leases in these namespaces."""
-    if not any(map(needed_providers, machines)):
+    if not any(map(provider_of, machines)):
         return Outages()
     try:
         leases = [each for name in sorted(namespaces) for each in await _leases_in(gateway, name)]
     except ApiError as error:
-        return Outages(unchecked=(unchecked(f"provider (Lease {PROVIDER_LEASE})", error),))
+        return Outages(unchecked=(not_checked(f"provider (Lease {PROVIDER_LEASE})", error),))
     states = [(each["metadata"]["name"], _state_of(each, "provider")) for each in leases]
-    return Outages(no_provider=stopped_providers(states, machines))
+    return Outages(no_provider=tuple(stopped_providers(states, machines)))
 
 
 async def with_waiting_owners(

@@ -11,12 +11,14 @@ from typing import Final, NamedTuple
 from fivespot.core.agent.matching.process import is_pod_cgroup
 
 _SERVICE: Final = re.compile(r"(?:/[\w.-]+\.slice)+/(\w[\w.-]*\.service)(?:/.*)?", re.ASCII)
+_OF_KUBELET: Final = ("kubelet", "k0s", "k3s", "rke2", "snap.microk8s.")
+"""How the name of a kubelet's unit begins. k0s can put its kubelet into the unit of Docker's containerd."""
 _PODS_GROUP: Final = re.compile(r"(?:/\w[\w.-]*)*?/(?:\w[\w.-]*-)?kubepods(?:\.slice)?(?=/)", re.ASCII)
 _MOUNT: Final = "/sys/fs/cgroup"
 
 
 class HostProcess(NamedTuple):
-    """A running process: the text of /proc/PID/cgroup, and whether it is a kubelet that root has started."""
+    """A running process: the text of /proc/PID/cgroup, and whether it has the name of a kubelet."""
 
     cgroup: bytes
     is_kubelet: bool = False
@@ -34,15 +36,17 @@ class _Group(NamedTuple):
 
 
 def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list[str]:
-    """Return the commands that end the pods, and the one that undoes that; none without a known service.
+    """Return the commands that end the pods, and the one that undoes that; none if they are in doubt.
 
-    `enabled_service` is the kubelet's unit that starts at a boot, or empty. It counts if no kubelet runs.
+    `enabled_service` is the kubelet's unit that starts at a boot, or empty. It counts if no running kubelet
+    is in a unit of its own.
     """
-    running = next(_kubelet_services(processes), "")
-    service = running or enabled_service
-    if not service:
-        return []
+    running = set(_services_with_kubelets(processes))
+    services = {it for it in running if it.startswith(_OF_KUBELET)} or {enabled_service}
     groups = _groups_of_pods(processes)
+    # Of two clusters on one host, one is the owner's.
+    if len(services) > 1 or len(groups) > 1 or not (service := services.pop()):
+        return []
     undo = [
         "Tell your IT department. When you no longer need the machine, restart it, or type:",
         f"  sudo systemctl start {service}",
@@ -53,7 +57,7 @@ def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list
     if not groups and not running:
         return [f"{service} is stopped, and no pod runs, so the machine is yours.", *undo]
     return [
-        "To end the other people's work yourself, type this. Your own programs and containers go on:",
+        "If the other people's work goes on, end it like this. Your own programs and containers stay:",
         f"  sudo systemctl stop {service}",
         *(f"  {_kill_command(group)}" for group in groups),
         *undo,
@@ -66,7 +70,7 @@ def _kill_command(group: _Group) -> str:
     return f"grep -rh --include=cgroup.procs . {group.mount}{group.path} | xargs sudo kill -KILL"
 
 
-def _kubelet_services(processes: Sequence[HostProcess]) -> Iterator[str]:
+def _services_with_kubelets(processes: Sequence[HostProcess]) -> Iterator[str]:
     """Yield the unit of each kubelet. One in a container, as with kind or k3d, has no unit of the host."""
     for process in processes:
         if process.is_kubelet:

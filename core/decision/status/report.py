@@ -6,12 +6,13 @@ from typing import Final
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.common import Condition, condition
+from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import LastJoin, ScheduledMachineStatus, Taint
 from fivespot.core.decision import messages
 from fivespot.core.decision.actions import Event
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown, value_of
+from fivespot.core.decision.lending import unreachable
 from fivespot.core.decision.node.agent_readiness import agent_readiness
 from fivespot.core.decision.observation import Failure, StepKind
 from fivespot.core.decision.owner.need import loan_after_keep
@@ -83,7 +84,7 @@ def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
         next_cleanup=closes,
         next_transition=upcoming,
         kept_until=context.facts.need.host.kept_until,
-        connection_kept=_connection_kept(context, conditions),
+        connection_kept=(context.obs.access_lost is not None) if unreachable(conditions) else None,
         return_deadline=due_back.deadline,
         spot_schedule=context.spot,
         spec_check=found.spec_check,
@@ -159,11 +160,6 @@ def _join_history(
     # An adopted machine joined long ago, not now.
     usual = created <= context.now <= later(created, context.policy.provisioning_timeout)
     return LastJoin(started_at=created, joined_at=context.now) if usual else stored.last_join, None
-
-
-def _connection_kept(context: ReconcileContext, conditions: tuple[Condition, ...]) -> bool | None:
-    reachable = condition(conditions, reasons.CHILD_CLUSTER_REACHABLE)
-    return None if reachable is None or reachable.status == "True" else context.obs.access_lost is not None
 
 
 def _taints(plan: Plan, stored: ScheduledMachineStatus) -> tuple[Taint, ...]:

@@ -3,10 +3,13 @@
 import pytest
 
 from fivespot.core.decision.reading import read_machine
+from fivespot.core.decision.reading.child_cluster import read_node
+from fivespot.core.protocol.request import request_annotations
 from fivespot.core.reconcile.access import KEPT
 from fivespot.core.tools.doctor.checks import ok, warning
-from fivespot.core.tools.outages import node_outage, stopped_providers
+from fivespot.core.tools.outages import node_outage, stopped_providers, waiting_owners
 from tests.support import builders
+from tests.support.desks import MONDAY, plain_desk, reclaimed
 
 ALL = "5spot-provider"
 
@@ -21,6 +24,7 @@ ALL = "5spot-provider"
         ("TimeBasedSpotSchedule", [], [f"{ALL}-manual", "other-time-based"], []),
         ("TimeBasedSpotSchedule", [], [], []),
         ("CompositeSpotSchedule", [f"{ALL}-composite"], [f"{ALL}-manual"], [f"{ALL}-manual"]),
+        ("CompositeSpotSchedule", [f"{ALL}-time-based-composite"], [ALL], []),
         ("WeatherSchedule", [], [ALL], []),
     ],
 )
@@ -45,3 +49,11 @@ def test_kept_connection_is_read_from_its_field(field, message, is_out_of_reach)
     }
     stored = builders.scheduled_machine("desk") | {"status": {"conditions": [lost], "connectionKept": field}}
     assert (node_outage(read_machine(stored)) is not None) is is_out_of_reach
+
+
+@pytest.mark.parametrize(("day", "waits"), [(1, False), (3, True)])
+def test_request_that_a_hold_has_answered_does_not_wait(day, waits):
+    machine = read_machine(reclaimed(plain_desk("desk-7")))
+    marks = request_annotations("game", MONDAY.replace(day=day))
+    node = read_node({"metadata": {"name": "pc-7", "uid": "u", "annotations": marks}})
+    assert bool([*waiting_owners([machine], {"pc-7": node})]) is waits

@@ -113,7 +113,7 @@ def test_running_command_ignores_use_context(each: Each) -> None:
     async def check(bench: Bench, _: Shape) -> None:
         async with await ClusterAccess().connect() as gateway:
             bench.prepare(Shape("", config(user={"token": "new"}, current="z"), Z))
-            gateway._credentials.doubt()
+            gateway._credentials.check_at_next_request()
             await gateway.get(PODS, "default", "p")
         assert bench.take()[0] == "a default Bearer new"
 

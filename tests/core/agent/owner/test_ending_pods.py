@@ -61,6 +61,12 @@ def test_service_is_that_of_the_running_kubelet():
     assert commands(v1, enabled="kubelet.service")[0] == "sudo systemctl stop k3s-lab.service"
 
 
+def test_kubelet_in_the_group_of_containerd_spares_docker():
+    of_k0s = inside("/system.slice/containerd.service", is_kubelet=True)
+    assert commands(of_k0s, enabled="k0sworker.service")[0] == "sudo systemctl stop k0sworker.service"
+    assert commands(of_k0s) == []
+
+
 def test_stopped_kubelet_leaves_the_remaining_commands():
     assert len(commands(HostProcess(SYSTEMD_POD), enabled="kubelet.service")) == 3
     for others, is_yours in (([], True), (OWNERS, False)):
@@ -72,11 +78,20 @@ def test_stopped_kubelet_leaves_the_remaining_commands():
     "processes",
     [
         [*OWNERS, HostProcess(SYSTEMD_POD)],
-        [inside("/system.slice/a;reboot;.service", is_kubelet=True), HostProcess(SYSTEMD_POD)],
+        [inside("/system.slice/kubelet;reboot;.service", is_kubelet=True), HostProcess(SYSTEMD_POD)],
         [KUBELET, inside(f"/$(reboot)/kubepods/{POD}")],
         [KUBELET, inside(f"/system.slice/kubepods/{POD}")],
+        [KUBELET, inside("/system.slice/k3s-agent.service", is_kubelet=True), HostProcess(SYSTEMD_POD)],
+        [KUBELET, HostProcess(SYSTEMD_POD), inside(f"/kubepods/{POD}")],
     ],
-    ids=["no service", "a strange service", "a strange group", "a shared group"],
+    ids=[
+        "no service",
+        "a strange service",
+        "a strange group",
+        "a shared group",
+        "two kubelets",
+        "two groups",
+    ],
 )
 def test_no_command_is_guessed(processes):
     assert ending_lines(processes, "") == []
