@@ -202,8 +202,8 @@ def echo_notes(found: Outcomes) -> None:
     """Print what has no effect or will not last, and what the command replaces or keeps."""
     warn_of_outages(found.outages)
     outcomes = found.results
-    notes = [attrs.evolve(one, told=one.note) for one in outcomes if one.note]
-    warnings = [attrs.evolve(one, told=one.warning) for one in outcomes if one.warning]
+    notes = [MachineResult(one.machine, "unchanged", one.note) for one in outcomes if one.note]
+    warnings = [MachineResult(one.machine, "unchanged", one.warning) for one in outcomes if one.warning]
     of_notes, of_warnings = (
         merged_messages(each) if sys.stderr.isatty() else [one.message for one in each]
         for each in (notes, warnings)

@@ -234,11 +234,9 @@ def _told(
     decides = f"{own.label if own is not None else 'its provider'} decides{stronger_rule(machine)}"
     if override is None:
         return f"{'would have' if dry_run else 'has'} no override: {decides}"
-    end = format_instant(override.until) if override.until else "the override is removed (--clear)"
     if is_blocked:
-        has = "would have" if dry_run else "has"
-        state = "on" if override.active else "off"
-        return f"{has} the override {state} until {end}, but the controller cannot carry it out now"
+        return f"{'would have' if dry_run else 'has'} the override '{override}', but that has no effect now"
+    end = format_instant(override.until) if override.until else "the override is removed (--clear)"
     place = ("in the cluster", "open") if override.active else ("out of the cluster", "closed")
     kept = f"{'would be' if dry_run else 'is'} kept {worded(machine, *place)}"
     return f"{kept} until {end}; then {decides}{owner_first(machine) * override.active}"

@@ -230,7 +230,7 @@ async def _release(
         told = (
             f"would be released from its reclaim: {out.reason}{owner_first(machine) * bool(out.kept_until)}"
         )
-        blocked = "would have its release, but the controller cannot carry it out now"
+        blocked = "would have its release, but that has no effect now"
         return MachineResult(key, "changed", told, warning=warning, told_if_blocked=blocked)
     machine = await patch_machine(gateway, machine, stored, change)
     if out.leaving:
@@ -246,7 +246,7 @@ async def _release(
         told,
         note=f"was reclaimed: {out.reason}",
         warning=warning,
-        told_if_blocked="has its release, but the controller cannot carry it out now",
+        told_if_blocked="has its release, but that has no effect now",
     )
 
 

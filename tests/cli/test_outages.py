@@ -162,6 +162,8 @@ def test_reports_name_the_owner_who_waits(outage: Cause, way, tmp_path: Path) ->
         listed = json.loads(typed("reclaim status -o json").out)
         assert [(it["node"], it["reason"]) for it in listed["waiting"]] == [(DESK, "game")]
         is_unknown = way is PlainNodeWay and outage is not Cause.NO_LEADER
+        if is_unknown:
+            assert f"sm/{HELD} in namespace" in typed(f"reclaim request {HELD}").err.partition("\n")[0]
         assert [it["state"] for it in listed["machines"]] == ["unknown" if is_unknown else "out"]
         doctor = run("doctor", "--allow-local-child", "--kubeconfig", tmp_path / "management")
         assert "is requested back" in flat(doctor.out)
