@@ -76,7 +76,7 @@ class MachineResult:
 
 @attrs.frozen
 class Outcomes:
-    """The result for each machine, and what has stopped in their cluster."""
+    """The result for each machine, and the outages of their cluster."""
 
     results: list[MachineResult]
     outages: Outages
@@ -199,7 +199,7 @@ def report(found: Outcomes, selection: Selection, output: str, *, dry_run: bool)
 
 
 def echo_notes(found: Outcomes) -> None:
-    """Print what has no effect or will not last, and what the command replaces or keeps."""
+    """Print the outages, and each machine's warning and note."""
     warn_of_outages(found.outages)
     outcomes = found.results
     notes = [MachineResult(one.machine, "unchanged", one.note) for one in outcomes if one.note]

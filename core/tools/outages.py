@@ -74,7 +74,7 @@ class WaitingOwner(NamedTuple):
 
 @attrs.frozen(kw_only=True)
 class Outages:
-    """What has stopped in one cluster.
+    """The stopped processes of one cluster, and the requests that wait for them.
 
     Attributes:
         no_leader: empty if a controller leads, or if that is unknown.
@@ -92,7 +92,7 @@ class Outages:
 
     @property
     def findings(self) -> tuple[Diagnosis, ...]:
-        """What has stopped, and who waits."""
+        """The stopped processes, and the owners who wait."""
         return (*self.no_leader, *self.no_provider, *(each.finding for each in self.waiting))
 
     @property

@@ -256,7 +256,7 @@ def takeover(tools: Path, version: str) -> tuple[str, str]:
 @pytest.mark.ci(1)
 @pytest.mark.parametrize("version", ["tools", "helm3"], ids=["helm4", "helm3"])
 def test_service_works_until_helms_pods_lead(trial: Trial, tools: Path, version: str) -> None:
-    """The pods never start, as with an image that cannot be pulled. A process stands for the service."""
+    """The pods never start, as with an image that cannot be pulled. A process replaces the service."""
     helm, install = takeover(tools, version)
     trial.begin()
     trial.consent()

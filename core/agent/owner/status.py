@@ -42,7 +42,7 @@ _UNSTOPPABLE: Final = {
 _ANSWER: Final = timedelta(seconds=15)
 """A request that is older should have had an answer."""
 _GIVE_UP: Final = timedelta(minutes=1)
-"""After this, the owner is told how to end the pods by hand. A standby would have taken over by then."""
+"""After this, the agent prints the commands that end the pods. A standby would have taken over by then."""
 
 
 @attrs.frozen(kw_only=True)
