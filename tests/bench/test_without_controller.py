@@ -1,7 +1,7 @@
 """The owner's program on the README's desk, beside busy pods that no controller ends.
 
 The desk is the guest of `tests/live/guest_desk.py`. The speed of its emulated processor drifts by more than
-the target allows. So the runs alternate: for every second one, the pods are frozen, as on an empty host.
+the target allows. So each run's time is divided by its own processor time, which drifts with it.
 """
 
 # ruff: noqa: F811 - the arguments have the name of the fixture
@@ -22,27 +22,18 @@ _BURN = "until [ -e /start/now ]; do sleep 5; done; while :; do :; done"
 """Pods that were busy from the beginning would delay the start of the others."""
 _PROGRAM = """
 import resource, subprocess, sys, time
-for frozen in "10" * int(sys.argv[1]):
-    freezer = "/sys/fs/cgroup/kubepods.slice/cgroup.freeze"
-    subprocess.run(["sudo", "sh", "-c", f"echo {frozen} >{freezer}"], check=True)
+for _ in range(int(sys.argv[1])):
     used = sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
     begun = time.monotonic()
     subprocess.run(["python3", "-c", "import argparse, asyncio, email.parser, json"], check=True)
-    print(time.monotonic() - begun, sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - used)
+    print((time.monotonic() - begun) / (sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2]) - used))
 """
 
 
-def measure(desk: Desk, what: str, pairs: int) -> None:
-    """Print how long a login of the owner takes to start Python and to load four packages."""
-    printed = desk.type(f"ssh {NAME} {shlex.quote(shlex.join(['python3', '-c', _PROGRAM, str(pairs)]))}")
-    runs = [[float(it) for it in line.split()] for line in printed.splitlines()]
-    empty = statistics.median(seconds for seconds, _ in runs[::2])
-    busy = statistics.median(seconds for seconds, _ in runs[1::2])
-    waiting = statistics.median(seconds / used for seconds, used in runs[1::2])
-    print(
-        f"\n{what}: {empty:.2f} s on the empty host; beside {_PODS} busy pods {busy / empty:.2f} times that, "
-        f"and {waiting:.2f} times its own processor time"
-    )
+def measure(desk: Desk, runs: int) -> float:
+    """Return how long a login of the owner takes to start Python, as a multiple of its processor time."""
+    printed = desk.type(f"ssh {NAME} {shlex.quote(shlex.join(['python3', '-c', _PROGRAM, str(runs)]))}")
+    return statistics.median(map(float, printed.split()))
 
 
 def start_waiting_pods(desk: Desk) -> None:
@@ -65,13 +56,17 @@ def start_waiting_pods(desk: Desk) -> None:
 @pytest.mark.timeout(3600)
 def test_owners_program_without_a_controller(desk: Desk) -> None:
     """The target: at most 1.2 times as long as on the empty host."""
+    empty = measure(desk, 11)
     desk.lend()
     start_waiting_pods(desk)
     desk.controller.stop()
     desk.guest.run("touch /run/start/now")
     until("the pods are busy", lambda: desk.guest.run("pgrep -c -r R -x sh", check=False) == str(_PODS))
     desk.guest.set_locked(to=False)
-    measure(desk, "with ownerFirst", 21)
+    protected = measure(desk, 21)
     desk.guest.run("systemctl stop 5spot-owner-first")
-    measure(desk, "without", 5)
+    unprotected = measure(desk, 5)
+    print(f"\non the empty host: {empty:.2f} times the processor time")
+    for what, busy in (("with ownerFirst", protected), ("without", unprotected)):
+        print(f"{what}, beside {_PODS} busy pods: {busy / empty:.2f} times as long as on the empty host")
     assert desk.pods_on_it() == ["Running"] * _PODS
