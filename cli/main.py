@@ -41,6 +41,7 @@ JOBS = {
     ),
     "Operate a fleet": _table(
         status="Show the fleet, and what needs attention.",
+        history="Show the hours that each host was lent, and why not.",
         explain="Explain why a machine is up or down.",
         doctor="Check everything that the controller needs.",
         override="Keep machines in the cluster, or out of it, for a while.",

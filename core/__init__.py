@@ -38,6 +38,8 @@ if TYPE_CHECKING:
     from fivespot.core.tools.fleet import Machine as Machine
     from fivespot.core.tools.fleet import Problem as Problem
     from fivespot.core.tools.fleet import Provider as Provider
+    from fivespot.core.tools.history import MachineHistory as MachineHistory
+    from fivespot.core.tools.history import histories as histories
     from fivespot.core.tools.linting import Finding as Finding
     from fivespot.core.tools.linting import Level as Level
     from fivespot.core.tools.linting import lint as lint
@@ -65,6 +67,7 @@ _HOMES = {
     "errors": ("FivespotError", "InvalidSpec"),
     "tools.explanation": ("Answer", "Explanation", "answers", "explain", "verdicts"),
     "tools.fleet": ("Fleet", "Machine", "Problem", "Provider"),
+    "tools.history": ("MachineHistory", "histories"),
     "tools.linting": ("Finding", "Level", "lint"),
     "schedule": ("Interval", "Schedule", "compile_schedule"),
     "tools.simulation.delays": ("Delays",),

@@ -89,6 +89,13 @@ def command() -> None:
     help="Replace a Machine that has not joined if its provider has reported a failure for this long. "
     "The time doubles with each replacement, up to 1h.",
 )
+@setting(
+    "--history/--no-history",
+    default=True,
+    envvar="FIVESPOT_HISTORY",
+    help="Keep the last windows and months of each machine in its status, for `5spot history`. "
+    "--no-history also deletes the existing records.",
+)
 @cap_option("--max-provisioning", "How many machines may join at the same time, in all clusters together.")
 @cap_option("--max-provisioning-per-cluster", "How many machines may join one cluster at the same time.")
 @cap_option(
@@ -107,6 +114,7 @@ def run(
     workers: int,
     unsteady_window: timedelta,
     replace_after: timedelta,
+    history: bool,
     max_provisioning: int | None,
     max_provisioning_per_cluster: int | None,
     max_draining: int | None,
@@ -174,6 +182,7 @@ def run(
                 Stage.DRAINING: Caps(overall=max_draining, per_cluster=max_draining_per_cluster),
             },
             metrics=running.metrics,
+            keeps_records=history,
         )
         try:
             async with asyncio.TaskGroup() as group:

@@ -20,6 +20,7 @@ from fivespot.cli.output import clock, columns, echo_json, echo_remarks, instant
 from fivespot.cli.simulation.verdicts import verdict_text
 from fivespot.cli.terminal import progress
 from fivespot.cli.trees import tree_as_lines
+from fivespot.cli.views.history import last_window_line, period_as_json
 from fivespot.cli.views.words import warn_unchecked
 from fivespot.core.api.codec import encode
 from fivespot.core.api.machine_status import Decider, ReclaimState, Shutdown
@@ -33,6 +34,7 @@ from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, WAKE_UP, events_
 from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.explanation import Explanation, explain
 from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.history import histories, last_write, past_warnings
 from fivespot.core.tools.outages import node_outage
 from fivespot.core.tools.selection import Selection, UnknownMachine, one_called
 from fivespot.core.tools.simulation.unknown_answers import provider_warnings
@@ -82,7 +84,7 @@ def command(
 
     Without --at, the command uses the stored status: the published answer of the provider, and the last
     status of the machine. In files, it computes the answer of a schedule that has no status. With --at, it
-    computes all answers.
+    computes all answers, also for the past: `5spot history` has what has happened.
     """
     paths += more_paths
     with advice_last():
@@ -104,6 +106,7 @@ def command(
         # A cluster's own answers need no computation, and its conditions say what is wrong with them.
         if paths or at is not None:
             echo_remarks(warnings=provider_warnings(fleet, through=when))
+        echo_remarks(warnings=past_warnings(fleet, when, present()))
         warn_unchecked(obstacles.unchecked)
     explained = explain(
         attrs.evolve(fleet, machines=(machine, *neighbours)), machine.key, when, stored=at is None
@@ -115,10 +118,18 @@ def command(
         warnings.append(one_line(f"it {outage.warning}"))
     if paths and machine.paused_by:
         warnings.append(f"paused by {machine.paused_by}, so it neither joins nor leaves")
+    read_at = last_write(fleet) if paths else present()
+    history = histories(fleet, read_at, led_until=obstacles.outages.led_until)[0]
     if output == "json":
-        echo_json(_as_json(explained) | {"warnings": warnings})
+        window = {"lastWindow": period_as_json(history.last_window)} if history.last_window else {}
+        echo_json(_as_json(explained) | {"warnings": warnings} | window)
     else:
-        lines = list(_as_lines(explained, display_tz or explained.timezone, warnings))
+        timezone = display_tz or explained.timezone
+        # A script gets the released lines, unless there is a fault to tell of.
+        is_shown = sys.stdout.isatty() or bool(history.last_window and history.last_window.faults)
+        lines = list(
+            _as_lines(explained, timezone, warnings, last_window_line(history, timezone) if is_shown else "")
+        )
         click.echo("\n".join([*lines, "", lines[0]] if _scrolls(lines) else lines))
 
 
@@ -155,7 +166,9 @@ def _from_cluster(
     return asyncio.run(read())
 
 
-def _as_lines(explained: Explanation, timezone: str, warnings: Sequence[str]) -> Iterator[str]:
+def _as_lines(
+    explained: Explanation, timezone: str, warnings: Sequence[str], last_window: str
+) -> Iterator[str]:
     local = zone(timezone)
 
     def instant(at: datetime) -> str:
@@ -190,6 +203,7 @@ def _as_lines(explained: Explanation, timezone: str, warnings: Sequence[str]) ->
         *_removal(explained.stored.shutdown, instant),
         *_reclaim(explained, instant),
         *(("" if number else "node agent", text) for number, text in enumerate(_agent(explained))),
+        ("last window", last_window),
     ]
     yield from columns([fact for fact in facts if fact[1]], indent="  ")
     yield ""

@@ -11,7 +11,7 @@ import click
 from fivespot.adapters.options import is_given
 from fivespot.cli.fleets import PATH, advice_last, load_fleet, path_arguments, require_sound
 from fivespot.cli.options.groups import group_options
-from fivespot.cli.options.instants import SPAN, TIME, ZONE, instant_of
+from fivespot.cli.options.instants import SPAN, TIME, ZONE, instant_of, present
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
 from fivespot.cli.options.time_range import range_options, time_range
@@ -23,6 +23,7 @@ from fivespot.cli.terminal import progress
 from fivespot.core.text import counted, listed, warning
 from fivespot.core.tools.explanation import answers, verdicts
 from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.history import past_warnings
 from fivespot.core.tools.selection import Selection, UnknownMachine
 from fivespot.core.tools.simulation.delays import Delays
 from fivespot.core.tools.simulation.run import simulate
@@ -145,11 +146,14 @@ def command(
         echo_remarks(warnings=paused_machines(fleet))
         if at is not None:
             instant = instant_of(at, "--at", fleet, display_tz=display_tz)
-            echo_remarks(warnings=unknown_answers(fleet, through=instant))
+            echo_remarks(
+                warnings=(*past_warnings(fleet, instant, present()), *unknown_answers(fleet, through=instant))
+            )
             with progress("simulating"):
                 print_verdicts(verdicts(fleet, instant), answers(fleet, instant), output, display_tz)
             return
         begin, until = known or time_range(start, end, fleet, display_tz)
+        echo_remarks(warnings=past_warnings(fleet, begin, present()))
         delays = Delays(provision=provision_delay, join=join_delay, remove=remove_delay)
         with nullcontext(()) if script is None else open_script(script) as entries, progress("simulating"):
             events, remarks = _selected_events(read_script(entries, whole, begin), fleet)

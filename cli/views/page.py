@@ -23,9 +23,9 @@ def page_of(overview: Overview, display_tz: str | None, scope: str = "") -> str:
     data, capacity = PageData(overview, timezone), overview.capacity()
     peak_at, peak = max(capacity, key=lambda step: step[1])
     start, end = (moment(at, timezone, year=True) for at in (overview.start, overview.end))
-    return _template().render(
-        style=_file("page.css"),
-        script=_file("page.js"),
+    return template_named("page.html").render(
+        style=template_file("page.css"),
+        script=template_file("page.js"),
         title="Fleet status and forecast" if overview.live else "Fleet simulation",
         range=f"{start} to {end}",
         overview=overview,
@@ -68,16 +68,22 @@ def _legend(overview: Overview) -> list[tuple[str, str]]:
     return [(style, name) for style, name in NAMES_OF_STYLES.items() if style in used]
 
 
-def _template() -> jinja2.Template:
+def template_named(name: str) -> jinja2.Template:
+    """Return a template of the folder `templates`. It escapes each value."""
     environment = jinja2.Environment(
-        autoescape=True, undefined=jinja2.StrictUndefined, trim_blocks=True, lstrip_blocks=True
+        loader=jinja2.FunctionLoader(template_file),
+        autoescape=True,
+        undefined=jinja2.StrictUndefined,
+        trim_blocks=True,
+        lstrip_blocks=True,
     )
     environment.filters.update(csp_hash=_csp_hash, one_line=one_line)
     environment.policies["json.dumps_kwargs"] = {"separators": (",", ":")}
-    return environment.from_string(_file("page.html"))
+    return environment.get_template(name)
 
 
-def _file(name: str) -> str:
+def template_file(name: str) -> str:
+    """Return the text of a file of that folder."""
     return (files("fivespot.cli.views") / "templates" / name).read_text(encoding="utf-8")
 
 

@@ -5,6 +5,7 @@ from datetime import datetime
 import attrs
 
 from fivespot.core.api.common import MOST_CONDITIONS, Condition, ObjectReference, condition
+from fivespot.core.api.machine_record import MachineRecord
 from fivespot.core.api.reasons import READY
 from fivespot.core.api.schema import Bounds, prop
 from fivespot.core.values import TextEnum, short_repr
@@ -269,6 +270,10 @@ class ScheduledMachineStatus:
     reclaim: Reclaim | None = prop("An emergency reclaim.", default=None)
     provisioning: Provisioning | None = prop(
         "The creation of the machine, until its Node is Ready.", default=None
+    )
+    record: MachineRecord | None = prop(
+        "The last windows and months, for `5spot history`. It changes only together with another field.",
+        default=None,
     )
 
     __repr__ = short_repr()

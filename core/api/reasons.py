@@ -114,8 +114,7 @@ OVERRIDE_VALID: Final = _type("OverrideValid",
 NODE_REMOVED: Final = _type("NodeRemoved",
     "Unknown while a Node without a Machine is drained; False while nothing proves that it is ours")
 NODE_UNDISTURBED: Final = _type("NodeUndisturbed",
-    "only for `spec.node`, while the closed Node has pods, or the open Node has a cordon "
-    "that 5-Spot did not set")
+    "only while a lent Node takes no pods; for `spec.node`, also while the closed Node has pods")
 
 # Reasons of a machine's conditions and Events
 RECONCILE_SUCCEEDED: Final = _reason("ReconcileSucceeded", _ROUTINE,
@@ -255,6 +254,15 @@ PROVISIONING_TIMED_OUT: Final = _reason("ProvisioningTimedOut", _FAULT,
     "check that the host is switched on and reachable")
 NODE_NOT_READY: Final = _reason("NodeNotReady", _FAULT, "the Node is not Ready",
     "check that the host is switched on, and that its kubelet runs")
+DISK_PRESSURE: Final = _reason("DiskPressure", _FAULT,
+    "the lent Node takes no pods, because its disk is nearly full",
+    "free space on the host's disk")
+PID_PRESSURE: Final = _reason("PIDPressure", _FAULT,
+    "the lent Node takes no pods, because it has too many processes",
+    "find the program that starts them on the host")
+NETWORK_UNAVAILABLE: Final = _reason("NetworkUnavailable", _FAULT,
+    "the lent Node takes no pods, because it lacks the network for pods",
+    "check the pod of your network plugin on that Node")
 NODE_NOT_FOUND: Final = _reason("NodeNotFound", _FAULT,
     "the CAPI Machine or `spec.node` names a Node that is not in the child cluster",
     "was it deleted, or does the kubeconfig belong to another cluster?")

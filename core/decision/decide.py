@@ -41,7 +41,7 @@ _PASSING: Final = frozenset({FINALIZER, ORPHAN, "foregroundDeletion"})
 _REPORTS: Final = frozenset(
     {"phase", "ready", "in_schedule", "message", "observed_generation", "conditions"}
     | {"next_activation", "next_cleanup", "next_transition", "last_join", "failed_joins", "spec_check"}
-    | {"return_deadline", "kept_until"}
+    | {"return_deadline", "kept_until", "connection_kept", "record"}
 )
 """Status fields that only report. Their new values need not be stored before the actions."""
 _RELIED_ON: Final = attrgetter(*attrs.fields_dict(ScheduledMachineStatus).keys() - {*_REPORTS, "shutdown"})

@@ -5,7 +5,7 @@ A view has only the fields that the core needs, and is the same for all API vers
 
 from collections.abc import Mapping
 from datetime import datetime, timedelta
-from typing import Any, Final, Protocol
+from typing import Any, Final, NamedTuple, Protocol
 
 import attrs
 
@@ -208,6 +208,7 @@ class NodeView:
     Attributes:
         reachable: False when its kubelet stopped reporting (`Ready=Unknown`).
         requested_at: when the API server stored its reclaim request; None without one, or if unknown.
+        ready_changed_at: the last transition of its condition `Ready`; None if that is unknown.
     """
 
     name: str
@@ -225,6 +226,21 @@ class NodeView:
     kubelet_version: str = ""
     deleting: bool = False
     requested_at: datetime | None = None
+    ready_changed_at: datetime | None = None
+
+
+class Unseen(NamedTuple):
+    """A time in which no controller has reconciled a machine.
+
+    Attributes:
+        since: the end of the previous leader; None if that is unknown.
+        until: when this process has found the status still right; None if it has not.
+        ready_changed_at: that of the Node at `until`.
+    """
+
+    since: datetime | None
+    until: datetime | None = None
+    ready_changed_at: datetime | None = None
 
 
 class Nodes(Protocol):
@@ -257,6 +273,7 @@ class PodView:
             longer one keeps that.
         unreachable_seconds: its toleration of a Node that is unreachable; None if that has no end.
         running: whether its kubelet has reported the phase Running.
+        ends_soon: whether it is being deleted, with a grace period of at most five minutes.
     """
 
     namespace: str
@@ -280,6 +297,7 @@ class PodView:
     shortened: bool = False
     unreachable_seconds: int | None = None
     running: bool = False
+    ends_soon: bool = False
 
     @property
     def key(self) -> str:
@@ -422,6 +440,8 @@ class Observation(DeprecatedObservationFields):
         pods_stopped_at: when pods were deleted apart from the plan (`node/stop_work.py`); None if none were.
         machine_confirmed: whether `capi_machine` was read live for this decision.
         access_lost: why the kubeconfig cannot be read any more, while its connection serves to end the loan.
+        keeps_record: whether to keep `status.record`. None leaves it as it is, and False removes it.
+        unseen: the time without a controller that the record may not know of yet.
         heartbeat: None if the caller does not measure its age; then each heartbeat counts as new.
     """
 
@@ -464,6 +484,8 @@ class Observation(DeprecatedObservationFields):
     access_lost: Unknown | None = None
     had_placed: bool = False
     pod_ages: Mapping[str, timedelta] = attrs.field(default=_NO_AGES, hash=False)
+    keeps_record: bool | None = None
+    unseen: Unseen | None = None
 
     __repr__ = short_repr()
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from datetime import datetime, timedelta
-from typing import Final, TypeGuard
+from typing import Final, NamedTuple, TypeGuard
 
 import attrs
 
@@ -15,7 +15,7 @@ from fivespot.core.decision.cluster_api.spec_check import is_news
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.node.drain import DrainHistory, has_to_go
 from fivespot.core.decision.node.stop_work import HEAD_START
-from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, PodView
+from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, PodView, Unseen
 from fivespot.core.decision.recheck import recheck_at
 from fivespot.core.decision.status.pruned import Pruned
 from fivespot.core.instant import STEERING
@@ -26,6 +26,21 @@ _FIRST_EVICTION_RETRY: Final = 0.5
 _LONGEST_EVICTION_RETRY: Final = 10.0
 _MOST_PAST_PODS: Final = 2000
 _NO_PODS: Final[frozenset[str]] = frozenset()
+
+
+class Recording(NamedTuple):
+    """How a process keeps `status.record`.
+
+    Attributes:
+        is_on: as `Observation.keeps_record`.
+        led_until: when the previous leader last renewed its Lease; None without an election.
+    """
+
+    is_on: bool | None = None
+    led_until: datetime | None = None
+
+
+_NO_RECORDING: Final = Recording()
 
 
 @attrs.define(kw_only=True)
@@ -43,6 +58,8 @@ class Memory:
         stops_work: whether the head start of the removal is over (`node/stop_work.py`).
         return_deadline, late_at: those of the last decision.
         spec_check: the last dry run, until status has it.
+        confirmed_at: when this process first found the stored status right.
+        ready_changed_at: that of the Node, until `confirmed_at`.
     """
 
     failure: Failure | None = None
@@ -63,6 +80,8 @@ class Memory:
     late_at: datetime | None = None
     pruned: Pruned | None = None
     pruned_since: datetime | None = None
+    confirmed_at: datetime | None = None
+    ready_changed_at: datetime | None = None
     provider_id: str = ""
     clock_origin: datetime | None = None
     drain: DrainHistory = DrainHistory()
@@ -88,7 +107,9 @@ class Memory:
         self.stops_work = now >= (until := self.owner_waits_since + HEAD_START)
         return None if self.stops_work else until
 
-    def recall(self, obs: Observation, now: datetime, monotonic: float) -> Observation:
+    def recall(
+        self, obs: Observation, now: datetime, monotonic: float, recording: Recording = _NO_RECORDING
+    ) -> Observation:
         """Remember what only this observation may show. Return it together with all that is remembered."""
         capi = value_of(obs.capi_machine)
         if capi is not None and is_ours(capi.metadata, obs.machine.metadata, None):
@@ -113,6 +134,8 @@ class Memory:
             status_written_at=self.status_written_at,
             clock_set_by=set_by,
             return_deadline=self.return_deadline,
+            keeps_record=recording.is_on,
+            unseen=self._unseen(obs, recording),
             pruned_fields=self.pruned.fields if self.pruned is not None else (),
         )
 
@@ -121,6 +144,19 @@ class Memory:
         self.return_deadline, self.late_at = decision.status.return_deadline, decision.late_at
         deleted = [it.uid for group in decision.groups for it in group.actions if _is_short_deletion(it)]
         self.forcing = frozenset(deleted) if deleted else _NO_PODS
+
+    def _unseen(self, obs: Observation, recording: Recording) -> Unseen | None:
+        """Return the time before this process led, until it has written the status."""
+        if not recording.is_on or self.status_written_at is not None:
+            return None
+        if self.confirmed_at is None and (node := value_of(obs.node)) is not None:
+            self.ready_changed_at = node.ready_changed_at
+        return Unseen(recording.led_until, self.confirmed_at, self.ready_changed_at)
+
+    def confirm(self, now: datetime, *, is_right: bool) -> None:
+        """Keep when the stored status first needed neither a write nor an action."""
+        if is_right and self.confirmed_at is None:
+            self.confirmed_at = now
 
     def remember(self, outcome: Outcome, now: datetime) -> bool:
         """Keep an outcome for the next observation. Return whether it calls for another reconcile at once."""

@@ -20,7 +20,7 @@ from fivespot.core.errors import RequestFailed
 from fivespot.core.ports import Observer, Performer, ReconcileMetrics, SlotAllocator, StatusWriter, TimeSource
 from fivespot.core.reconcile.caps import Stage, begins
 from fivespot.core.reconcile.hosts import Hosts
-from fivespot.core.reconcile.memory import Memory
+from fivespot.core.reconcile.memory import Memory, Recording
 from fivespot.core.reconcile.outcome import Outcome
 from fivespot.core.reconcile.result import Progress, Result
 from fivespot.core.reconcile.urgency import URGENT_PATIENCE, only_reports_creation, patience_with
@@ -53,6 +53,7 @@ class Reconciler:
         dirty: returns whether another reconcile of a key follows at once.
         fleet_size: returns the number of machines.
         urgent: whether a person waits for the machines that it gets.
+        recording: whether to keep the records. A simulation leaves them as they are.
         decide: a wrapper here sees every observation and decision.
     """
 
@@ -70,6 +71,7 @@ class Reconciler:
     dirty: Callable[[str], bool] = lambda _: False
     fleet_size: Callable[[], int] = lambda: 1
     urgent: bool = False
+    recording: Recording = attrs.field(factory=Recording)
     decide: Callable[[Observation, datetime, Policy], Decision] = decide
 
     async def reconcile(self, key: str, view: MachineView, memory: Memory) -> Result:
@@ -92,6 +94,7 @@ class Reconciler:
             return Result(at=memory.wake_times(decision, now, self.clock.monotonic()))
         resend = not decision.groups and memory.must_resend(view.status, now)
         changed = resend or decision.status != view.status
+        memory.confirm(now, is_right=not (changed or decision.groups))
         reports_only = changed and not decision.groups and not self.urgent
         # Another installation may replace each of our statuses.
         begun = self.clock.monotonic()
@@ -166,7 +169,8 @@ class Reconciler:
         return () if spot.resolved else (self.clock.monotonic() + _RECOUNT,)
 
     def _observe(self, view: MachineView, memory: Memory) -> Observation:
-        obs = memory.recall(self.observer.observe(view, memory), self.clock.now(), self.clock.monotonic())
+        seen = self.observer.observe(view, memory)
+        obs = memory.recall(seen, self.clock.now(), self.clock.monotonic(), self.recording)
         other = self.hosts.other_with_kill_switch(view.metadata.key) if obs.same_host else None
         if other is None:
             return obs

@@ -4,6 +4,7 @@ It reads Leases, and fields and reasons of a status. It only quotes the message 
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from datetime import datetime
 from enum import StrEnum
 from typing import Final, NamedTuple
 
@@ -78,6 +79,7 @@ class Outages:
 
     Attributes:
         no_leader: empty if a controller leads, or if that is unknown.
+        led_until: without a leader, when the last one renewed its Lease.
         no_provider: the stopped providers that the machines need.
         waiting: the unanswered requests, if they were looked for.
         unchecked: the checks that could not be made. Each command warns of them.
@@ -85,6 +87,7 @@ class Outages:
     """
 
     no_leader: tuple[Diagnosis, ...] = ()
+    led_until: datetime | None = None
     no_provider: tuple[Diagnosis, ...] = ()
     waiting: tuple[WaitingOwner, ...] = ()
     unchecked: tuple[Diagnosis, ...] = ()

@@ -1008,6 +1008,137 @@ spec:
                     pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
                     format: date-time
                     maxLength: 35
+              record:
+                description: The last windows and months, for `5spot history`. It changes only together with another field.
+                type: object
+                properties:
+                  countedUntil:
+                    description: 'The end of the sums: when the status was last written.'
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  use:
+                    description: 'What has applied since then: Lent, Joining, Owner, Administrator, Fault, Unknown, Unwatched or NotOffered.'
+                    type: string
+                  reason:
+                    description: The reason of that fault.
+                    type: string
+                  offerChangesAt:
+                    description: When the present window ends, or the next one begins, as far as that is announced.
+                    type: string
+                    pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                    format: date-time
+                    maxLength: 35
+                  windows:
+                    description: The last seven windows, the oldest first.
+                    type: array
+                    items:
+                      description: A window or a month, and the seconds of each use in it. Only `unwatched` was not offered.
+                      type: object
+                      properties:
+                        start:
+                          description: Its beginning.
+                          type: string
+                          pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                          format: date-time
+                          maxLength: 35
+                        end:
+                          description: Its end; that of the present period is `countedUntil`.
+                          type: string
+                          pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                          format: date-time
+                          maxLength: 35
+                        lent:
+                          description: The Node was open, and could take pods.
+                          type: integer
+                        joining:
+                          description: The host was on its way into the cluster.
+                          type: integer
+                        owner:
+                          description: The owner had the host, or had requested it.
+                          type: integer
+                        administrator:
+                          description: An override, a switch, a pause or a cordon kept the host out.
+                          type: integer
+                        faults:
+                          description: Faults kept pods off the host.
+                          type: array
+                          items:
+                            description: The time that one fault has taken.
+                            type: object
+                            properties:
+                              reason:
+                                description: The reason, as in a condition.
+                                type: string
+                              seconds:
+                                description: Its time.
+                                type: integer
+                        unknown:
+                          description: The host was offered, but no controller saw it.
+                          type: integer
+                        unwatched:
+                          description: Without a controller or a provider, it is unknown whether the host was offered. A window with this time is a gap between two others.
+                          type: integer
+                      required:
+                      - start
+                      - end
+                  months:
+                    description: The last month and this one, in UTC.
+                    type: array
+                    items:
+                      description: A window or a month, and the seconds of each use in it. Only `unwatched` was not offered.
+                      type: object
+                      properties:
+                        start:
+                          description: Its beginning.
+                          type: string
+                          pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                          format: date-time
+                          maxLength: 35
+                        end:
+                          description: Its end; that of the present period is `countedUntil`.
+                          type: string
+                          pattern: ^[1-9][0-9]{3}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?(Z|[+-]([01][0-9]|2[0-3]):[0-5][0-9])$
+                          format: date-time
+                          maxLength: 35
+                        lent:
+                          description: The Node was open, and could take pods.
+                          type: integer
+                        joining:
+                          description: The host was on its way into the cluster.
+                          type: integer
+                        owner:
+                          description: The owner had the host, or had requested it.
+                          type: integer
+                        administrator:
+                          description: An override, a switch, a pause or a cordon kept the host out.
+                          type: integer
+                        faults:
+                          description: Faults kept pods off the host.
+                          type: array
+                          items:
+                            description: The time that one fault has taken.
+                            type: object
+                            properties:
+                              reason:
+                                description: The reason, as in a condition.
+                                type: string
+                              seconds:
+                                description: Its time.
+                                type: integer
+                        unknown:
+                          description: The host was offered, but no controller saw it.
+                          type: integer
+                        unwatched:
+                          description: Without a controller or a provider, it is unknown whether the host was offered. A window with this time is a gap between two others.
+                          type: integer
+                      required:
+                      - start
+                      - end
+                required:
+                - countedUntil
+                - use
         required:
         - spec
         x-kubernetes-validations:

@@ -9,9 +9,11 @@ import pytest
 from fivespot.core import names
 from fivespot.core.agent.config.node_list import listed_in
 from fivespot.core.agent.node import node_state
+from fivespot.core.decision.reading import read_machine
 from fivespot.core.instant import format_instant
 from fivespot.core.protocol.duties import KEEP_AWAKE, UNLOCK
 from fivespot.core.protocol.request import KEEP_REASON, reason_by_hand
+from fivespot.core.tools.simulation.plain_nodes import owner_from_status
 from tests.support.heartbeats import AWAY, NEVER_LOCKED, THERE, heartbeat
 from tests.support.site.lab import Lab, lab
 from tests.support.site.plain_node import PROGRAM, PlainNode
@@ -220,3 +222,22 @@ def test_host_stays_awake_to_the_end_of_its_drain() -> None:
             await here.end()
 
     run_virtually(story)
+
+
+@plain_only
+@pytest.mark.quick(0)
+def test_hold_does_not_hide_a_desk_that_is_switched_off() -> None:
+    async def story(here: Lab, desk: PlainNode) -> None:
+        await lend(desk)
+        await request(desk, f"process-match: {PROGRAM}")
+        desk.set_ready("Unknown")
+        await here.rest(600)
+        assert state(here) == ("Disabled", "NodeNotReady", "False")
+        assert here.status()["record"]["reason"] == "NodeNotReady"
+        machine = read_machine(here.machine())
+        assert owner_from_status(machine, here.clock.now()).left_at != here.clock.now()
+        here.schedule(active=False)
+        await here.rest(60)
+        assert here.condition("AsWanted")["status"] == "True"
+
+    run(story)

@@ -121,3 +121,20 @@ async def test_failed_check_spares_the_pod_and_is_repeated(here: Lab, fault: Eff
     here.add_pod("network-2", owner="network", kind="DaemonSet")
     await here.rest(700)
     assert (checks(here), ended(here)) == (before, FALSE)
+
+
+@pytest.mark.one_way("with Cluster API, no closed Node stays in the cluster")
+@pytest.mark.quick(0)
+@pytest.mark.parametrize(("grace", "is_told"), [(30, False), (86_400, True)])
+@story_of_a_lab
+async def test_pod_of_a_deleted_daemon_set_may_wait_for_a_sleeping_host(here: Lab, grace, is_told) -> None:
+    PlainNode(here, own=False).add_machine(enabled=False)
+    here.node_is_silent()
+    claim(here, "logs")
+    store = here.child.world.store
+    pod = store.get("pods", ("default", "logs"))
+    ending = {"deletionTimestamp": here.child.world.later(grace), "deletionGracePeriodSeconds": grace}
+    store.put("pods", ("default", "logs"), pod | {"metadata": pod["metadata"] | ending})
+    await here.live()
+    await here.rest(600)
+    assert (here.condition("NodeUndisturbed").get("reason") == "PodsWaitForHost") is is_told

@@ -135,6 +135,7 @@ def test_commands_of_the_page_run(
     assert "Next changes" in output_of(*sections.script("sandbox.md", "Five things to try"), **shell)
     kubectl("wait", "pod/web", "--for=jsonpath={.status.phase}=Running", "--timeout=300s")
     kubectl("wait", "pdb/web", "--for=jsonpath={.status.currentHealthy}=1", "--timeout=300s")
+    assert json.loads(output_of("5spot", "history", "-A", "-o", "json", **shell))["total"]["seconds"]["lent"]
 
     (tmp_path / "fleet.yaml").symlink_to(EXAMPLES / "trading-floor.yaml")
     assert "desk-7" in output_of(*sections.script("sandbox.md", "Your own manifests"), **shell)

@@ -20,7 +20,9 @@ from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.core import names
 from fivespot.core.api import reasons
+from fivespot.core.decision.reading import read_machine
 from fivespot.core.provider.kinds import PROVIDER_KINDS
+from fivespot.core.tools.history import history_of
 from tests.docs.sections import section
 from tests.releases.printed import ORDER
 from tests.releases.rollback import CONTROLLERS, added, crds_in, names_in, recorded
@@ -152,11 +154,13 @@ def _keys(objects: list[Object]) -> set[tuple[str, str]]:
 
 
 @asynccontextmanager
-async def rolled_back(objects: list[Object], checkout: Path, clock: VirtualClock) -> AsyncIterator[Lab]:
+async def rolled_back(
+    objects: list[Object], checkout: Path, clock: VirtualClock, *, with_crds: bool = True
+) -> AsyncIterator[Lab]:
     """Run the last release's controller and providers, with its CRDs, for two minutes on the objects."""
     await asyncio.sleep(AGE)
     async with lab(clock) as here:
-        for crd in crds_in(checkout):
+        for crd in crds_in(checkout) if with_crds else ():
             here.delete_kind(crd["metadata"]["name"])
             here.management.install([crd])
         take_over(here, [_pruned(here, item) for item in objects])
@@ -257,3 +261,23 @@ def test_last_release_replaces_unknown_reasons(objects: list[Object], checkout: 
                 assert {each["reason"] for each in machine["status"]["conditions"]}.isdisjoint(unknown)
 
     run_virtually(story)
+
+
+@pytest.mark.quick(0)
+def test_time_under_the_last_release_is_not_counted_as_lent(objects: list[Object], checkout: Path) -> None:
+    """The rollback has left the newer CRD, so a record may stay although nobody keeps it."""
+
+    async def story(clock: VirtualClock) -> None:
+        async with rolled_back(objects, checkout, clock, with_crds=False) as here:
+            lent = [name for name in _machines(objects) if here.phase(name) == "Active"]
+            for name in lent:
+                refer_to(here, name, "closed")
+            await here.rest(3600)
+            for name in (name for name in lent if here.phase(name) == "Inactive"):
+                found = history_of(read_machine(here.machine(name)), clock.now())
+                assert sum(each.lent for each in found.windows) < AGE + 600, name
+                seen.append(name)
+
+    seen = []
+    run_virtually(story)
+    assert seen

@@ -37,7 +37,13 @@ class Browser:
         return self._post("goog/cdp/execute", cmd=command, params=params)
 
     def open(
-        self, page: Path, now: datetime, size: tuple[int, int] = (1280, 800), scheme: str = "light"
+        self,
+        page: Path,
+        now: datetime,
+        size: tuple[int, int] = (1280, 800),
+        scheme: str = "light",
+        *,
+        has_script: bool = True,
     ) -> None:
         """Open a file, in a window of this size and colour scheme, while the clock shows `now`."""
         self.resize(*size)
@@ -49,7 +55,8 @@ class Browser:
         )
         self._post("url", url=page.as_uri())
         self._devtools("Page.removeScriptToEvaluateOnNewDocument", **clock)
-        self.wait_for("performance.getEntriesByName('drawn').length")
+        if has_script:
+            self.wait_for("performance.getEntriesByName('drawn').length")
 
     def enter_frame(self, index: int) -> None:
         """Run the next commands in a frame of the page, until `open`."""

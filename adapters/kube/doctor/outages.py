@@ -41,6 +41,7 @@ if TYPE_CHECKING:
 _FEW_NODES: Final = 20
 """So many Nodes are read by name. A list would bring all Nodes of the cluster."""
 _CHILD_TIMEOUT: Final = 10.0
+_NEVER: Final = datetime.fromtimestamp(0, UTC)
 
 
 async def read_outages(
@@ -58,9 +59,11 @@ async def read_outages(
         return Outages(unchecked=(not_checked(f"leader (Lease {name})", error),))
     namespaces = {each["metadata"]["namespace"] for each in leases} or {lease_namespace}
     of_providers = await read_providers(gateway, machines, namespaces)
+    no_leader = missing_leader([_state_of(each, "controller") for each in leases])
     return attrs.evolve(
         of_providers,
-        no_leader=missing_leader([_state_of(each, "controller") for each in leases]),
+        no_leader=no_leader,
+        led_until=max(read_lease(each).renewed or _NEVER for each in leases) if no_leader else None,
         unchecked=of_providers.unchecked if leases else (no_lease(name), *of_providers.unchecked),
     )
 

@@ -188,10 +188,11 @@ def _election_steps(
 
     standing = asyncio.Event()
 
-    async def won() -> None:
+    async def won() -> object:
         standing.set()
-        await elector.won()
+        led_until = await elector.won()
         await others.refuse_second()
+        return led_until
 
     async def elected() -> None:
         # Wait until a controller wants to lead. If its CRD is missing, that error is then the only message.

@@ -10,6 +10,7 @@ from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import DeleteAgentConfig
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Present, Unknown, value_of
+from fivespot.core.decision.node.agent_duties import is_asked
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Presence
 from fivespot.core.decision.plain_node import messages, pods, steps
@@ -43,6 +44,7 @@ def plan_for(context: PlainContext) -> Plan:
         plan = _leave(context, node)
     else:
         plan = _returned(context, keep_closed(context, node, Presence.GONE, *why_not_lent(context)))
+        plan = _with_silent_host(context, node, plan)
     return _with_deletion_limited(context, _with_taints_of_others(context, plan))
 
 
@@ -68,6 +70,14 @@ def _with_taints_of_others(context: PlainContext, plan: Plan) -> Plan:
     else:
         return plan
     return attrs.evolve(plan, disturbed=found)
+
+
+def _with_silent_host(context: PlainContext, node: NodeView, plan: Plan) -> Plan:
+    """Report a host that is off while only its agent's answer could end its hold."""
+    if node.ready or not is_asked(node, context.now):
+        return plan
+    text = f"{messages.closed_until_ready(node.name)}; {plan.message}"
+    return attrs.evolve(plan, reason=reasons.NODE_NOT_READY, message=text)
 
 
 def _returned(context: PlainContext, plan: Plan) -> Plan:

@@ -60,7 +60,9 @@ def status_refused(why: str) -> Event:
 
 def pruned_of(status: ScheduledMachineStatus, sent: Any, stored: Any) -> Pruned | None:
     """Return what the server dropped of a status that it has just accepted; None if it stored every field."""
-    lost = sorted(set(lost_fields(sent, stored or {}, "status")))
+    # The record only reports, so its loss is no fault of each machine. `doctor` names the old CRD.
+    needed = {name: value for name, value in sent.items() if name != "record"}
+    lost = sorted(set(lost_fields(needed, stored or {}, "status")))
     if not lost:
         return None
     return Pruned(fields=tuple(lost), sent=status, stored=read_status(stored))

@@ -14,10 +14,12 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.lending import unreachable
 from fivespot.core.decision.node.agent_readiness import agent_readiness
+from fivespot.core.decision.node.pressure import pressure_on
 from fivespot.core.decision.observation import Failure, StepKind
 from fivespot.core.decision.owner.need import loan_after_keep
 from fivespot.core.decision.phase import Phase, Presence, phase_of
 from fivespot.core.decision.plan import ConditionState, Findings, Plan
+from fivespot.core.decision.record.keeping import next_record
 from fivespot.core.decision.status.conditions import Sources, conditions_of
 from fivespot.core.decision.status.progress import stalls_at
 from fivespot.core.decision.status.return_deadline import return_of
@@ -57,6 +59,9 @@ def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
     if plan.clear and plan.message and (missed := found.host_reset) is not None:
         message = f"{missed.message}; {message}"
     due_back, agent = return_of(context, node_stays=found.node_stays), agent_readiness(context)
+    pressure, pressure_at = pressure_on(context)
+    if pressure is not None:
+        plan = attrs.evolve(plan, disturbed=pressure)
     state = ConditionState("True" if ready else "False", plan.reason, message or "")
     conditions, told = conditions_of(Sources(context, plan, found, state, due_back.condition, agent), phase)
     created = context.loan_began
@@ -91,11 +96,14 @@ def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
         shutdown=plan.shutdown,
         reclaim=plan.reclaim,
         provisioning=plan.provisioning,
+        record=None if context.obs.keeps_record is False else stored.record,
     )
     changed = status != stored
     throttled_until = _throttled_until(context, status) if changed else None
     if throttled_until is not None:
         status, changed = stored, False
+    if changed and context.obs.keeps_record:
+        status = attrs.evolve(status, record=next_record(context, status))
     return Report(
         status=status,
         events=_change_events(context, status, plan, told) if changed else (),
@@ -103,6 +111,7 @@ def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
         wakes=(
             due_back.late_at,
             agent.until,
+            pressure_at,
             failed_until,
             throttled_until,
             stalls_at(context, plan),

@@ -38,7 +38,7 @@ _DECIDING: Final = attrgetter(
 )
 _OF_THE_PAST: Final = (
     "last_node", "last_join", "last_scheduled_time", "failed_joins", "provider_id", "spec_check",
-    "observed_generation", "return_deadline",
+    "observed_generation", "return_deadline", "record",
 )  # fmt: skip
 """Fields of status that differ from machine to machine, but change no phase of a simulated one."""
 _OF_THE_DRAIN: Final[Mapping[str, Any]] = {

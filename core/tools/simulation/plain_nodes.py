@@ -66,7 +66,8 @@ def owner_from_status(machine: MachineView, start: datetime) -> SimulatedOwner:
     if not awaits_absence(machine):
         return ALWAYS_AWAY
     unseen = reason_of(machine.status, reasons.AGENT_READY) in _NO_ANSWER
-    return _NEVER_AWAY if unseen else SimulatedOwner(left_at=start)
+    is_off = reason_of(machine.status) == reasons.NODE_NOT_READY
+    return _NEVER_AWAY if unseen or is_off else SimulatedOwner(left_at=start)
 
 
 def with_answer(machine: MachineView, node: NodeView | None, now: datetime) -> NodeView | None:

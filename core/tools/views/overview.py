@@ -12,6 +12,7 @@ from fivespot.core.api.machine_status import reason_of
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade, shortened
 from fivespot.core.tools.explanation import Explanation, verdicts
 from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.history import lost_windows
 from fivespot.core.tools.remarks import grouped, remark_on, statements
 from fivespot.core.tools.simulation.results import Run
 from fivespot.core.tools.simulation.run import simulate
@@ -123,7 +124,8 @@ def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) 
     obstacles = obstacles or Obstacles()
     fleet = fleet.with_pauses(obstacles.pauses)
     statuses = (each.view.status for each in fleet.machines)
-    findings = (*shortened(obstacles.outages.findings), *needs_attention(fleet, now))
+    lost = lost_windows((each.view for each in fleet.machines), now)
+    findings = (*shortened(obstacles.outages.findings), *needs_attention(fleet, now), *lost)
     return Overview(
         fleet=fleet,
         start=now,

@@ -248,7 +248,7 @@ class Lab(Site):
 
     def _set_ready(self, name: str, status: str) -> None:
         found = self.node(name)
-        conditions = [{"type": "Ready", "status": status}]
+        conditions = [{"type": "Ready", "status": status, "lastTransitionTime": self.child.world.now()}]
         body = {**found, "status": {**found["status"], "conditions": conditions}}
         self.child.world.store.put("nodes", ("", name), body)
 

@@ -4,6 +4,7 @@
 """
 
 from collections.abc import Awaitable, Callable, Mapping
+from datetime import datetime
 from typing import Final
 
 from fivespot.adapters.kube.client.gateway import Gateway
@@ -28,7 +29,7 @@ from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.names import FIELD_MANAGER
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.caps import Caps, Stage
-from fivespot.core.reconcile.memory import Memory
+from fivespot.core.reconcile.memory import Memory, Recording
 from fivespot.core.reconcile.outcome import StepFailed
 from fivespot.core.reconcile.reconciler import Reconciler
 from fivespot.core.reconcile.result import Progress, Result
@@ -59,11 +60,13 @@ class MachineController:
         caps: Mapping[Stage, Caps] | None = None,
         metrics: Metrics | None = None,
         resync: float | None = RESYNC,
+        keeps_records: bool = True,
     ) -> None:
         self._gateway = gateway
         self._metrics = metrics or Metrics()
         self._clock = clock
         self._policy = policy
+        self._keeps_records = keeps_records
         self._machines = machines_stream(allowed)
         self._views: dict[str, MachineView] = {}
         self._memory: dict[str, Memory] = {}
@@ -114,12 +117,13 @@ class MachineController:
     async def run(self, won: Callable[[], Awaitable[object]]) -> None:
         """Start the watches, wait until `won()` returns, then reconcile until `stop` is called.
 
+        `won` may return when the previous leader has ended. The records count the time since then as unknown.
+
         Raises:
             LeadershipLost: this process may not write any more.
             KindNotServed: the ScheduledMachine CRD is not installed.
         """
         resource = await self._gateway.resolve(MACHINES.group, MACHINES.kind, MACHINES.version)
-        ordinary, reserved = (self._reconciler(resource, urgent=urgent) for urgent in (False, True))
 
         def reconcile(key: str, *, urgent: bool) -> Awaitable[Result]:
             reconciler = reserved if urgent else ordinary
@@ -136,7 +140,9 @@ class MachineController:
 
         self._watches.want("controller", [self._machines])
         try:
-            await won()
+            ended = await won()
+            recording = Recording(self._keeps_records, ended if isinstance(ended, datetime) else None)
+            ordinary, reserved = (self._reconciler(resource, recording, urgent=it) for it in (False, True))
             self._gauges.leading = True
             self._watches.forget_deletions()
             # Now leader: requeue all cached machines, at a lower priority than machines that change now.
@@ -182,7 +188,7 @@ class MachineController:
     def _urgency(self, key: str) -> Urgency:
         return self._triggers.urgency(key)
 
-    def _reconciler(self, resource: Resource, *, urgent: bool) -> Reconciler:
+    def _reconciler(self, resource: Resource, recording: Recording, *, urgent: bool) -> Reconciler:
         gateway, clock, metrics = self._gateway, self._clock, self._metrics
         return Reconciler(
             observer=CacheObserver(
@@ -212,6 +218,7 @@ class MachineController:
             reports_later=self._reports.waits,
             dirty=self._loop.dirty,
             fleet_size=self._views.__len__,
+            recording=recording,
             urgent=urgent,
         )
 

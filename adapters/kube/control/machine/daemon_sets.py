@@ -37,9 +37,13 @@ class DaemonSets:
     _missing: set[_Ref] = attrs.field(init=False, factory=set)
 
     def want(self, machine: str, pods: Iterable[PodView]) -> None:
-        """Set the pods of a machine, and start the checks that are missing."""
+        """Set the pods of a machine, and start the checks that are missing.
+
+        A pod that ends soon starts none: on a host that sleeps, it outlasts its deleted DaemonSet.
+        """
         before = self._named.pop(machine, set())
-        if named := {(pod.namespace, pod.controller) for pod in pods if pod.daemon and pod.controller}:
+        claims = (((pod.namespace, pod.controller), pod) for pod in pods if pod.daemon and pod.controller)
+        if named := {ref for ref, pod in claims if ref in before or not pod.ends_soon}:
             self._named[machine] = named
         for ref in named.difference(self._checks):
             tried = asyncio.Event()

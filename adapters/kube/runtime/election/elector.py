@@ -7,6 +7,7 @@ the API server refuses a PUT of a Lease without a resourceVersion, but would app
 import asyncio
 import contextlib
 import logging
+from datetime import datetime
 
 from fivespot.adapters.clock import cancel_and_wait, event_or_time
 from fivespot.adapters.kube.client.errors import (
@@ -70,6 +71,8 @@ class Elector:
         self._news = asyncio.Event()
         self._leader = ""
         self._fault = ""
+        self._led_until: datetime | None = None
+        self._has_claimed = False
         self._reflector: Reflector[Object] = Reflector(
             gateway,
             LEASES,
@@ -95,10 +98,14 @@ class Elector:
             raise self._lost()
         return left
 
-    async def won(self) -> None:
-        """Join the election, and return when this process leads. `run` does nothing before this call."""
+    async def won(self) -> datetime | None:
+        """Join the election, and wait until this process leads. `run` does nothing before this call.
+
+        Return when the previous leader last renewed the Lease; None if the Lease is new.
+        """
         self._standing.set()
         await self._won.wait()
+        return self._led_until
 
     async def run(self) -> None:
         """Acquire the Lease, and renew it until cancelled.
@@ -178,6 +185,11 @@ class Elector:
             self._report()
 
     async def _write(self, write: Write) -> None:
+        before = self._electing.record
+        # A claim of ours may have arrived although its response was lost.
+        if before is not None and not (self._has_claimed and before.holder == self._electing.identity):
+            self._led_until = before.renewed
+        self._has_claimed = True
         try:
             async with asyncio.timeout(self._patience()):
                 answer = await self._put(write)

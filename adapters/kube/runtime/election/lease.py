@@ -14,7 +14,7 @@ from fivespot.core.instant import instant_or_none, require_aware
 class Record:
     """The fields of a Lease.
 
-    `acquired` and `renewed` are by the holder's wall clock. They are for people: no decision reads them.
+    `acquired` and `renewed` are by the holder's wall clock. They only report: no election reads them.
 
     Attributes:
         holder: identity of the holder; empty if the Lease was released.

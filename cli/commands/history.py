@@ -1,0 +1,168 @@
+"""`5spot history`: what has become of the offered time of each host."""
+
+import asyncio
+from datetime import UTC, datetime
+from typing import TYPE_CHECKING
+
+import click
+
+from fivespot.cli.fleets import file_options, load_fleet, require_something
+from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
+from fivespot.cli.options.election import lease_options
+from fivespot.cli.options.groups import group_options
+from fivespot.cli.options.instants import ZONE, follow_clock, present
+from fivespot.cli.options.selection import machines_argument, selection_options
+from fivespot.cli.output import echo_json, echo_remarks, output_option
+from fivespot.cli.terminal import progress
+from fivespot.cli.views import history as views
+from fivespot.cli.views.words import warn_of_outages
+from fivespot.core.decision.record.sums import month_before, month_of
+from fivespot.core.names import LEADER_LEASE
+from fivespot.core.text import counted, listed
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.history import histories, last_write
+from fivespot.core.tools.outages import Outages
+from fivespot.core.tools.selection import Selection, UnknownMachine, zones_of
+from fivespot.core.tools.views.history_report import HistoryReport
+
+if TYPE_CHECKING:
+    from fivespot.core.api.allowed import AllowedGroups
+
+_NO_RECORD = (
+    "A record begins with the first window that a controller of 0.6.0 or later sees. "
+    "It needs the CRD of that version, which `5spot doctor` checks, and a controller without --no-history"
+)
+
+
+@click.command("history")
+@machines_argument
+@selection_options("the namespace of the context; in files, all")
+@click.option(
+    "--month",
+    is_flag=False,
+    flag_value="this",
+    metavar="[this|last|YYYY-MM]",
+    help="Show the sums of this month or the last, in UTC.  [default: the last windows]",
+)
+@click.option(
+    "--by",
+    "label",
+    metavar="LABEL",
+    help="Add up the month for the machines with the same value of this label.  [default: each machine]",
+)
+@file_options
+@click.option("--display-tz", type=ZONE, help="Time zone of the times.  [default: that of the schedules]")
+@output_option("table", "csv", "json", "html")
+@cluster_and_user_options
+@group_options
+@lease_options(LEADER_LEASE)
+def command(
+    selection: Selection,
+    month: str | None,
+    label: str | None,
+    paths: tuple[str, ...],
+    display_tz: str | None,
+    output: str,
+    cluster: ClusterAccess,
+    allowed: "AllowedGroups",
+    lease_name: str | None,
+    lease_namespace: str,
+) -> None:
+    """Show how long each host was offered and lent, and where the rest went. Hosts with faults come first.
+
+    \b
+      5spot history -A                       # the last seven windows of each host
+      5spot history desk-12                  # those of one host, with their causes
+      5spot history --month last --by room   # the hours of each room
+      5spot history -A -o html > hours.html  # a page to mail
+
+    A host is offered while its schedule is active, or an override says on. Each such stretch is a window.
+    Lent means that the Node could take pods, and not that any ran.
+
+    The record is in the status of each machine. With -f, the command reads an export, and counts until the
+    last change in it. It only reads, and its exit status is 0 also if a host has lost a window.
+    """  # noqa: D301 - click keeps the lines after a backspace
+    if paths:
+        fleet, outages = _from_files(paths, selection, allowed), Outages()
+        at = last_write(fleet) or present()
+    else:
+        needs_zone = not display_tz and (output == "html" or len(selection.names) == 1)
+        lease = (lease_namespace, lease_name)
+        fleet, outages = asyncio.run(_from_cluster(cluster, selection, allowed, lease, needs_zone=needs_zone))
+        at = present()
+    if not fleet.machines:
+        raise click.ClickException("no machine is selected; check -n and -l, or use -A")
+    found = histories(fleet, at, led_until=outages.led_until)
+    zones = zones_of(fleet) if fleet.providers else set()
+    report = HistoryReport(
+        histories=found,
+        at=at,
+        month=_month_of(month or "this", at),
+        label=label,
+        timezone=display_tz or (zones.pop() if len(zones) == 1 else "UTC"),
+    )
+    _print(report, output, by_month=bool(month or label), is_named=len(selection.names) == 1)
+    warnings = [*map(str, fleet.problems)]
+    if missing := [each.machine for each in found if not each.windows]:
+        count = counted(len(missing), "machine has", "machines have")
+        warnings.append(f"{count} no record: {listed(missing)}. {_NO_RECORD}")
+    if label and not any(label in each.labels for each in found):
+        warnings.append(f"no machine has the label {label!r}; see `kubectl get sm --show-labels`")
+    warn_of_outages(outages)
+    echo_remarks(warnings=warnings)
+
+
+def _print(report: HistoryReport, output: str, *, by_month: bool, is_named: bool) -> None:
+    if output == "json":
+        echo_json(views.as_json(report))
+    elif output == "csv":
+        click.echo("\n".join(views.as_csv(report, by_month=by_month)))
+    elif output == "html":
+        from fivespot.cli.views.history_page import page_of_history  # noqa: PLC0415 - the others need no jinja2
+
+        click.echo(page_of_history(report))
+    elif by_month:
+        click.echo("\n".join(views.month_table(report)))
+    else:
+        click.echo("\n".join(views.windows_table(report) if is_named else views.fleet_table(report)))
+
+
+def _month_of(text: str, at: datetime) -> datetime:
+    """Return the beginning of the month that --month names."""
+    this = month_of(at.astimezone(UTC))
+    last = month_before(this)
+    kept = {"this": this, "last": last, f"{this:%Y-%m}": this, f"{last:%Y-%m}": last}
+    if text not in kept:
+        message = (
+            f"{text!r}: a record has only two months; write {', '.join(kept)}, and put names before --month"
+        )
+        raise click.BadParameter(message, param_hint="'--month'")
+    return kept[text]
+
+
+def _from_files(paths: tuple[str, ...], selection: Selection, allowed: "AllowedGroups") -> Fleet:
+    whole = load_fleet(paths, allowed, selection.scope())
+    require_something(whole, paths)
+    try:
+        return selection.of(whole)
+    except UnknownMachine as error:
+        raise click.BadParameter(str(error), param_hint="'MACHINE'") from error
+
+
+async def _from_cluster(
+    cluster: ClusterAccess,
+    selection: Selection,
+    allowed: "AllowedGroups",
+    lease: tuple[str, str | None],
+    *,
+    needs_zone: bool,
+) -> tuple[Fleet, Outages]:
+    from fivespot.adapters.kube.client.fleet import read_fleet, read_machines  # noqa: PLC0415 - files need no client
+    from fivespot.adapters.kube.doctor.outages import read_outages  # noqa: PLC0415
+
+    async with await cluster.connect() as gateway:
+        with progress("reading the cluster"):
+            fleet = await (read_fleet if needs_zone else read_machines)(gateway, selection, allowed)
+            outages = await read_outages(gateway, [each.view for each in fleet.machines], *lease)
+            await follow_clock(gateway)
+            return fleet, outages

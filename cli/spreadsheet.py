@@ -1,0 +1,30 @@
+"""Lines of CSV in which a user's text stays text."""
+
+import functools
+import re
+from collections.abc import Iterable
+from datetime import datetime
+from typing import Final
+
+from fivespot.core.instant import format_instant
+
+_FORMULA: Final = re.compile(r"""^(?=\s|"*[-+=@＋－＝＠])|(?<=[;\t\r\n])(?=[ "]*[-+=@＋－＝＠])""")  # noqa: RUF001
+"""Where a spreadsheet may begin a formula. In many languages, it also ends a cell at a semicolon."""
+_NEEDS_QUOTES: Final = re.compile(r'[,"\r\n]')
+
+
+def csv_line(values: Iterable[str | float | datetime | None]) -> str:
+    """Return one line. Times are RFC 3339 in UTC."""
+    # csv.writer looks at each character again, which takes as long as a whole simulation.
+    return ",".join(map(_cell, values))
+
+
+@functools.lru_cache(maxsize=8192, typed=True)
+def _cell(value: str | float | datetime | None) -> str:
+    """Return a cell by RFC 4180. An apostrophe keeps a spreadsheet from running a user's text."""
+    if isinstance(value, datetime):
+        return format_instant(value)
+    if isinstance(value, str):
+        text = _FORMULA.sub("'", value)
+        return '"' + text.replace('"', '""') + '"' if _NEEDS_QUOTES.search(text) else text
+    return "" if value is None else repr(value)

@@ -1,0 +1,198 @@
+"""`5spot history` as tables, CSV and JSON."""
+
+import locale
+import os
+import sys
+from collections.abc import Iterable, Iterator, Mapping
+from datetime import datetime
+from typing import Any, Final
+
+from fivespot.cli.output import columns
+from fivespot.cli.spreadsheet import csv_line
+from fivespot.cli.views.words import amount, moment
+from fivespot.core.api.machine_record import Period
+from fivespot.core.decision.record.sums import WINDOWS, total
+from fivespot.core.instant import format_instant
+from fivespot.core.text import counted
+from fivespot.core.tools.history import USES, MachineHistory, fault_reasons, flat, worst_first
+from fivespot.core.tools.views.history_report import (
+    HistoryReport,
+    Result,
+    causes_of,
+    fault_in_words,
+    result_of,
+    why_not_lent,
+)
+
+NOT_USED: Final = "Lent means that a Node could take pods, and not that any ran."
+GAP: Final = "no controller or provider; windows may be missing"
+_MARKS: Final = dict(zip(Result, "█▄·!?", strict=True))
+_ASCII_MARKS: Final = dict(zip(Result, "#+.!?", strict=True))
+_SHOWN_USES: Final = USES[:-1]
+_ON_A_SCREEN: Final = 40
+"""Rows that a terminal gets, so that the worst hosts do not scroll out of sight."""
+
+
+def hours(seconds: int) -> str:
+    """Return seconds as hours, such as `6,480.0`."""
+    return amount(seconds / 3600)
+
+
+def month_name(month: datetime) -> str:
+    """Return `March 2026`."""
+    return f"{month:%B %Y}"
+
+
+def window_name(window: Period, timezone: str) -> str:
+    """Return `Mon 02 Mar 19:00 to Tue 03 Mar 07:00`."""
+    return f"{moment(window.start, timezone)} to {moment(window.end, timezone)}"
+
+
+def last_window_line(history: MachineHistory, timezone: str) -> str:
+    """Return the last window of a machine in one line; empty without one."""
+    if (last := history.last_window) is None:
+        return ""
+    why = why_not_lent(history)
+    lent = f"lent for {hours(last.lent)} of {hours(last.offered)} hours{' so far' if history.is_open else ''}"
+    return f"{window_name(last, timezone)}: {lent}{f'; {why}' if why else ''}"
+
+
+def fleet_table(report: HistoryReport) -> Iterator[str]:
+    """Yield the last windows of each machine, the worst first."""
+    marks = _MARKS if _has_unicode() else _ASCII_MARKS
+    last = report.last_windows()
+    if (sums := total(last)) is not None:
+        title = "Last or present window" if any(each.is_open for each in report.histories) else "Last window"
+        hosts = f"{sum(each.lent > 0 for each in last)} of {counted(len(last), 'host')}"
+        yield f"{title}: {hosts} lent, for {hours(sums.lent)} of {hours(sums.offered)} hours."
+    yield _month_line(report)
+    yield ""
+    head = ("MACHINE", f"LAST {WINDOWS} WINDOWS", "LAST", "THIS MONTH", "NOT LENT BECAUSE")
+    yield from _screenful(head, [_fleet_row(each, report, marks) for each in worst_first(report.histories)])
+    yield ""
+    yield "   ".join(f"{mark} {result.value}" for result, mark in marks.items())
+    yield NOT_USED
+
+
+def _fleet_row(history: MachineHistory, report: HistoryReport, marks: Mapping[Result, str]) -> list[str]:
+    periods = (history.last_window, history.month(report.month))
+    return [
+        history.machine,
+        "".join(marks[result_of(each)] for each in history.windows).rjust(WINDOWS),
+        *(f"{hours(each.lent)} h" if each is not None else "-" for each in periods),
+        why_not_lent(history),
+    ]
+
+
+def windows_table(report: HistoryReport) -> Iterator[str]:
+    """Yield the windows and the months of one machine."""
+    (history,) = report.histories
+    yield f"{history.machine}, in hours until {moment(report.at, report.timezone)} ({report.timezone})"
+    yield ""
+    rows = [
+        [window_name(each, report.timezone), *_sums(None if each.unwatched else each), _why(each)]
+        for each in history.windows
+    ]
+    rows += [[f"{month_name(each.start)} (UTC)", *_sums(each), _faults(each)] for each in history.months]
+    yield from columns([["PERIOD", *map(str.upper, _SHOWN_USES), "NOT LENT BECAUSE"], *rows])
+    yield ""
+    yield NOT_USED
+
+
+def month_table(report: HistoryReport) -> Iterator[str]:
+    """Yield the month of each machine, or of each value of the label."""
+    yield _month_line(report)
+    yield ""
+    names = [report.label.upper(), "HOSTS"] if report.label else ["MACHINE"]
+    rows = [
+        [*(each.name, str(each.hosts))[: len(names)], *_sums(each.sums), _faults(each.sums)]
+        for each in report.groups()
+    ]
+    yield from _screenful([*names, *map(str.upper, _SHOWN_USES), "FAULTS"], rows)
+    yield ""
+    yield NOT_USED
+
+
+def _month_line(report: HistoryReport) -> str:
+    title, sums = f"{month_name(report.month)} (UTC)", report.month_total()
+    if sums is None:
+        return f"{title}: no offered time is on record."
+    gaps = f" For {hours(sums.unwatched)} more hours, {GAP}." if sums.unwatched else ""
+    return f"{title}: {hours(sums.lent)} of {hours(sums.offered)} offered hours lent.{gaps}"
+
+
+def _sums(period: Period | None) -> list[str]:
+    return [hours(getattr(period, use)) if period is not None else "-" for use in _SHOWN_USES]
+
+
+def _why(window: Period) -> str:
+    return GAP if window.unwatched else "; ".join(causes_of(window))
+
+
+def _faults(period: Period | None) -> str:
+    return "; ".join(map(fault_in_words, fault_reasons(period)[:3])) if period is not None else ""
+
+
+def _screenful(head: Iterable[str], rows: list[list[str]]) -> Iterator[str]:
+    shown = rows[:_ON_A_SCREEN] if sys.stdout.isatty() else rows
+    yield from columns([[*head], *shown])
+    if more := len(rows) - len(shown):
+        yield f"and {more:,} more, with fewer faults or none; a pipe gets all rows"
+
+
+def _has_unicode() -> bool:
+    """Whether the output is a terminal that shows the blocks. A file may end up in a mail."""
+    is_capable = (
+        "utf" in locale.getpreferredencoding(do_setlocale=False).lower() and os.getenv("TERM") != "dumb"
+    )
+    return sys.stdout.isatty() and is_capable
+
+
+def as_csv(report: HistoryReport, *, by_month: bool) -> Iterator[str]:
+    """Yield a header, and a line for each window, or for each row of the month. Times are in UTC."""
+    empty = Period(start=report.month, end=report.month)
+    if by_month:
+        names = [report.label, "hosts"] if report.label else ["machine"]
+        rows = (
+            [*(it.name, it.hosts)[: len(names)], *flat(it.sums or empty).values()] for it in report.groups()
+        )
+    else:
+        names = ["machine"]
+        rows = ([*record.values()] for each in report.histories for record in each.records())
+    yield csv_line([*names, *flat(empty)])
+    yield from map(csv_line, rows)
+
+
+def as_json(report: HistoryReport) -> dict[str, Any]:
+    """Return all windows and months, and the sums of the month that is shown."""
+    sums = report.month_total()
+    found: dict[str, Any] = {
+        "at": format_instant(report.at),
+        "month": f"{report.month:%Y-%m}",
+        "total": sums and period_as_json(sums),
+        "machines": [
+            {
+                "machine": each.machine,
+                "open": each.is_open,
+                "windows": [*map(period_as_json, each.windows)],
+                "months": [*map(period_as_json, each.months)],
+            }
+            for each in worst_first(report.histories)
+        ],
+    }
+    if report.label:
+        found["groups"] = [
+            {"value": each.name, "hosts": each.hosts, "total": each.sums and period_as_json(each.sums)}
+            for each in report.groups()
+        ]
+    return found
+
+
+def period_as_json(period: Period) -> dict[str, object]:
+    """Return one window or month for scripts."""
+    return {
+        "start": format_instant(period.start),
+        "end": format_instant(period.end),
+        "seconds": {use: getattr(period, use) for use in USES},
+        "faults": {each.reason: each.seconds for each in period.faults},
+    }

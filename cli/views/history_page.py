@@ -1,0 +1,83 @@
+"""`5spot history -o html`: one file without a script, with a month's hours and each host's windows."""
+
+from collections.abc import Iterator
+from typing import Final
+
+from fivespot.cli.views.history import GAP, NOT_USED, hours, month_name, window_name
+from fivespot.cli.views.page import template_file, template_named
+from fivespot.cli.views.words import moment
+from fivespot.core.api.machine_record import Period
+from fivespot.core.decision.record.sums import WINDOWS
+from fivespot.core.tools.history import is_lost, worst_first
+from fivespot.core.tools.views.history_report import (
+    HistoryReport,
+    Result,
+    fault_in_words,
+    result_of,
+    why_not_lent,
+)
+
+_USES: Final = {
+    "lent": ("Lent", "lent"),
+    "joining": ("Joining", "joining"),
+    "owner": ("With the owners", "with_owner"),
+    "administrator": ("Kept out by an administrator", "disabled"),
+    "fault": ("Faults", "error"),
+    "unknown": ("Unknown", "not_lent"),
+}
+"""The name and the style of each part of the offered time."""
+_OPEN_ROWS: Final = 50
+"""So many hosts are shown at first. The others are one click away."""
+
+
+def page_of_history(report: HistoryReport) -> str:
+    """Return the page."""
+    sums = report.month_total() or Period(start=report.month, end=report.month)
+    hosts = worst_first(report.histories)
+    return template_named("history.html").render(
+        style=template_file("page.css") + template_file("history.css"),
+        report=report,
+        month=month_name(report.month),
+        made=moment(report.at, report.timezone, year=True),
+        totals=[*_totals(report, sums)],
+        sums=sums,
+        parts=[*_parts(sums)],
+        faults=[
+            (fault_in_words(it.reason), it.seconds) for it in sorted(sums.faults, key=lambda it: -it.seconds)
+        ],
+        first_hosts=hosts[:_OPEN_ROWS],
+        other_hosts=hosts[_OPEN_ROWS:],
+        results=[*Result],
+        windows=WINDOWS,
+        gap=GAP,
+        not_used=NOT_USED,
+        hours=hours,
+        share=_share,
+        result_of=result_of,
+        why_not_lent=why_not_lent,
+        window_name=window_name,
+    )
+
+
+def _totals(report: HistoryReport, sums: Period) -> Iterator[tuple[str, str, str]]:
+    """Yield the name, the figure and the remark of each total."""
+    last = report.last_windows()
+    yield "Hours lent", f"{sums.lent / 3600:,.0f}", f"of {hours(sums.offered)} offered"
+    yield "Share lent", _share(sums.lent, sums.offered), "of the offered time"
+    yield (
+        "Hours lost to faults",
+        f"{sums.fault / 3600:,.0f}",
+        f"{_share(sums.fault, sums.offered)} of the offered time",
+    )
+    lent = f"{sum(each.lent > 0 for each in last):,} of {len(report.histories):,}"
+    yield "Hosts lent in their last window", lent, f"{sum(map(is_lost, last)):,} lost it to a fault"
+
+
+def _parts(sums: Period) -> Iterator[tuple[str, str, int]]:
+    for use, (name, style) in _USES.items():
+        if seconds := getattr(sums, use):
+            yield name, style, seconds
+
+
+def _share(seconds: int, of: int) -> str:
+    return f"{seconds / of:.0%}" if of else "-"

@@ -1,0 +1,128 @@
+"""The new `status.record` of a reconcile, for both ways of lending. It only reports: no rule reads it."""
+
+from datetime import datetime
+from typing import Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import condition
+from fivespot.core.api.machine_record import MachineRecord, Use
+from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus, reason_of
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
+from fivespot.core.decision.node.pressure import PRESSURES
+from fivespot.core.decision.record.stretches import Present, stretches_since
+from fivespot.core.decision.record.sums import State, counted, is_sound
+from fivespot.core.decision.want.override import Override
+from fivespot.core.decision.want.target import offer_of
+from fivespot.core.decision.want.verdict import is_punctual, overdue_at
+from fivespot.core.names import AGENT_TAINT, MEMORY_TAINT
+
+_OF_OWNER: Final = (Decider.RECLAIM, Decider.OWNER)
+_HIDES_OWNER: Final = frozenset({reasons.NODE_NOT_READY, *AGENT_PROBLEMS})
+"""With these faults, a host waits for an answer about its owner that no agent gives."""
+_BLOCKS_PODS: Final = frozenset({*PRESSURES.values(), reasons.NODE_OUT_OF_SERVICE})
+
+
+def next_record(context: ReconcileContext, status: ScheduledMachineStatus) -> MachineRecord:
+    """Return the record for a new status that is written anyway. A damaged record starts anew."""
+    now, stored = context.now.replace(microsecond=0), context.status.record
+    state = state_in(context, status)
+    if stored is None or not is_sound(stored):
+        stored = MachineRecord(counted_until=now, use=Use.NOT_OFFERED.value)
+    elif stored.counted_until < now:
+        present = _present_in(context, state)
+        stretches = stretches_since(stored, context.status.conditions, now, context.obs.unseen, present)
+        stored = counted(stored, stretches)
+    elif stored.counted_until > now:
+        stored = _after_setback(stored, now)
+    due = _offer_changes_at(context, status)
+    return attrs.evolve(
+        stored,
+        use=state.use.value,
+        reason=state.reason,
+        offer_changes_at=due.replace(microsecond=0) if due is not None and due > now else None,
+    )
+
+
+def state_in(context: ReconcileContext, status: ScheduledMachineStatus) -> State:
+    """Return what becomes of the host's time from now on."""
+    if _override_on(context) is None:
+        overdue = overdue_at(context.verdict)
+        if overdue is not None and context.now >= overdue and is_punctual(context.machine.intent.schedule):
+            return State(Use.UNWATCHED)
+        if not context.schedule.active:
+            return State(Use.NOT_OFFERED)
+    if not offer_of(context.facts).up:
+        return State(Use.ADMINISTRATOR)
+    as_wanted = condition(status.conditions, reasons.AS_WANTED)
+    fault = as_wanted.reason if as_wanted is not None and as_wanted.status == "False" else None
+    if context.target.decider in _OF_OWNER:
+        hiding = (reason_of(status, each) for each in (reasons.READY, reasons.AGENT_READY))
+        reason = next((each for each in hiding if each in _HIDES_OWNER), None)
+        return State(Use.FAULT, reason) if reason else State(Use.OWNER)
+    if status.ready:
+        return _of_open_node(context, status)
+    if fault is not None:
+        return State(Use.FAULT, fault)
+    return State(Use.ADMINISTRATOR if context.paused_by is not None else Use.JOINING)
+
+
+def _of_open_node(context: ReconcileContext, status: ScheduledMachineStatus) -> State:
+    """A fault counts only if it keeps pods off the Node."""
+    if value_of(context.node) is None:
+        return State(Use.UNKNOWN)
+    if (disturbed := reason_of(status, reasons.NODE_UNDISTURBED)) in _BLOCKS_PODS:
+        return State(Use.FAULT, disturbed)
+    taints = {each.key for each in status.applied_node_taints}
+    if AGENT_TAINT in taints:
+        agent = reason_of(status, reasons.AGENT_READY)
+        return State(Use.FAULT, agent) if agent in AGENT_PROBLEMS else State(Use.JOINING)
+    if MEMORY_TAINT in taints:
+        return State(Use.OWNER)
+    return State(Use.ADMINISTRATOR if disturbed == reasons.FOREIGN_CORDON else Use.LENT)
+
+
+def _override_on(context: ReconcileContext) -> Override | None:
+    override = context.facts.override
+    return (
+        override
+        if isinstance(override, Override) and override.active and override.applies(context.now)
+        else None
+    )
+
+
+def _offer_changes_at(context: ReconcileContext, status: ScheduledMachineStatus) -> datetime | None:
+    """Return the announced change. Where an override and a window overlap, none is known."""
+    if (override := _override_on(context)) is None:
+        return status.next_cleanup if context.schedule.active else status.next_activation
+    if override.until is None:
+        return None
+    if context.schedule.active:
+        return status.next_cleanup and max(status.next_cleanup, override.until)
+    return (
+        override.until if status.next_activation is None or override.until < status.next_activation else None
+    )
+
+
+def _present_in(context: ReconcileContext, state: State) -> Present:
+    node, answered_at = value_of(context.node), context.verdict.last_transition
+    is_same_loan = context.keeps_host and context.loan_began == context.status.last_scheduled_time
+    return Present(
+        state,
+        answered_at=answered_at and answered_at.replace(microsecond=0),
+        has_stayed_open=is_same_loan and node is not None and node.ready,
+        ready_changed_at=node.ready_changed_at if node is not None else None,
+    )
+
+
+def _after_setback(record: MachineRecord, now: datetime) -> MachineRecord:
+    """Return the record after the clock was set back. Its sums stay, and the present window goes on."""
+    windows = record.windows
+    if windows and windows[-1].end == record.counted_until:
+        last = windows[-1]
+        windows = (*windows[:-1], attrs.evolve(last, start=min(last.start, now), end=now))
+    months = tuple(each for each in record.months if each.start <= now)
+    return attrs.evolve(record, counted_until=now, windows=windows, months=months)

@@ -1,0 +1,128 @@
+"""What a host has done since the last write of its status, also if no controller has watched it all the time.
+
+The controller and `5spot history` use the same rules. Only the controller sees how that time has ended.
+"""
+
+from collections.abc import Iterator
+from datetime import datetime, timedelta
+from typing import Final, NamedTuple
+
+from fivespot.core.api import reasons
+from fivespot.core.api.common import Condition
+from fivespot.core.api.machine_record import MachineRecord, Use
+from fivespot.core.decision.observation import Unseen
+from fivespot.core.decision.record.sums import State, Stretch, state_of
+from fivespot.core.decision.want.verdict import OVERDUE
+
+_NO_GAP: Final = timedelta(seconds=30)
+"""A change of the leader takes less time. Clocks may differ by as much."""
+_MISSED: Final = OVERDUE + timedelta(minutes=1)
+"""So long after an announced change, a running controller has written the status, even without a provider."""
+_LENT: Final = State(Use.LENT)
+_JOINING: Final = State(Use.JOINING)
+_UNKNOWN: Final = State(Use.UNKNOWN)
+_UNWATCHED: Final = State(Use.UNWATCHED)
+
+
+class Present(NamedTuple):
+    """What a controller sees at the end of the time.
+
+    Attributes:
+        answered_at: when the provider last changed its answer; None if that is unknown.
+        has_stayed_open: whether the Node still has the loan that the status records.
+        ready_changed_at: that of the Node. A host may have slept while no controller watched it.
+    """
+
+    state: State
+    answered_at: datetime | None = None
+    has_stayed_open: bool = False
+    ready_changed_at: datetime | None = None
+
+
+def stretches_since(
+    record: MachineRecord,
+    conditions: tuple[Condition, ...],
+    now: datetime,
+    outage: Unseen | None,
+    present: Present | None = None,
+) -> Iterator[Stretch]:
+    """Yield the stretches from `countedUntil` to `now`. `conditions` were stored with the record."""
+    before = state_of(record)
+    if outage is not None and outage.until is not None:
+        # After that outage, a controller has found the status right. So an open Node has stayed open.
+        begin = _begin_of(outage, record)
+        was_lent = before == _LENT and not _is_after(outage.ready_changed_at, begin)
+        if before.is_offered and not was_lent and outage.until - begin > _NO_GAP:
+            yield Stretch(min(begin, now), before)
+            yield Stretch(min(outage.until.replace(microsecond=0), now), _UNKNOWN)
+        outage = None
+    lost_at = _lost_sight_at(record, conditions, now, outage)
+    if lost_at is None:
+        yield from _watched(record, now, present)
+    else:
+        yield Stretch(lost_at, before)
+        yield from _unwatched(record, lost_at, now, present or Present(_UNWATCHED))
+
+
+def _is_after(at: datetime | None, other: datetime) -> bool:
+    return at is not None and at > other
+
+
+def _begin_of(outage: Unseen, record: MachineRecord) -> datetime:
+    since = outage.since.replace(microsecond=0) if outage.since is not None else record.counted_until
+    return max(since, record.counted_until)
+
+
+def _lost_sight_at(
+    record: MachineRecord, conditions: tuple[Condition, ...], now: datetime, outage: Unseen | None
+) -> datetime | None:
+    """Return since when no controller has kept the record; None if one has."""
+    signs = [_begin_of(outage, record)] if outage is not None else []
+    if (due := record.offer_changes_at) is not None and now - due > _MISSED:
+        signs.append(max(due, record.counted_until))
+    # An earlier release has changed the status, as after a rollback that has left the CRD.
+    changes = (each.last_transition_time for each in conditions if each.type in reasons.CONDITION_TYPES)
+    if any(at is not None and at - record.counted_until > _NO_GAP and at <= now for at in changes):
+        signs.append(record.counted_until)
+    lost_at = min(signs, default=now)
+    return lost_at if now - lost_at > _NO_GAP else None
+
+
+def _watched(record: MachineRecord, now: datetime, present: Present | None) -> Iterator[Stretch]:
+    """A window begins and ends with the provider's answer. The write of the status may come later."""
+    before, at = state_of(record), present.answered_at if present is not None else None
+    if present is None or at is None or not max(record.counted_until, now - OVERDUE) < at < now:
+        yield Stretch(now, before)
+    elif before.is_offered and present.state.use is Use.NOT_OFFERED:
+        yield from (Stretch(at, before), Stretch(now, present.state))
+    elif before.use is Use.NOT_OFFERED and present.state.is_offered:
+        yield from (Stretch(at, before), Stretch(now, _JOINING if present.state == _LENT else present.state))
+    else:
+        yield Stretch(now, before)
+
+
+def _unwatched(
+    record: MachineRecord, lost_at: datetime, now: datetime, present: Present
+) -> Iterator[Stretch]:
+    """The offer is known until its announced change, and since the provider's last change."""
+    before, after, due = state_of(record), present.state, record.offer_changes_at
+    was_lent = (
+        before == _LENT and present.has_stayed_open and not _is_after(present.ready_changed_at, lost_at)
+    )
+    in_window = _LENT if was_lent else _UNKNOWN
+    first, last = (in_window if each.is_offered else each for each in (before, after))
+    answered_at = present.answered_at if _is_after(present.answered_at, lost_at) else None
+    has_changed = before.is_offered != after.is_offered
+    if due is not None and due <= now:
+        yield Stretch(due, first)
+        if answered_at is not None and answered_at - due > _NO_GAP:
+            yield Stretch(min(answered_at, now), _UNWATCHED)
+        elif not has_changed:
+            yield Stretch(now, _UNWATCHED)
+        yield Stretch(now, last)
+    elif after == _UNWATCHED:
+        yield Stretch(now, first if due is not None else _UNWATCHED)
+    elif answered_at is not None:
+        yield from (Stretch(min(answered_at, now), _UNWATCHED), Stretch(now, last))
+    else:
+        yield Stretch(now, _UNWATCHED if has_changed else first)

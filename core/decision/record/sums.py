@@ -1,0 +1,147 @@
+"""Add a stretch of time to the windows and the months of a record. All instants are whole seconds."""
+
+from collections.abc import Iterable, Iterator
+from datetime import UTC, datetime, timedelta
+from typing import Final, NamedTuple
+
+import attrs
+
+from fivespot.core.api.machine_record import FaultTime, MachineRecord, Period, Use
+
+WINDOWS: Final = 7
+_FIELDS: Final = {
+    Use.LENT: "lent",
+    Use.JOINING: "joining",
+    Use.OWNER: "owner",
+    Use.ADMINISTRATOR: "administrator",
+    Use.UNKNOWN: "unknown",
+    Use.UNWATCHED: "unwatched",
+}
+_USES: Final = frozenset(each.value for each in Use)
+_MOST_FAULTS: Final = 100
+_MOST_SECONDS: Final = 100 * 366 * 86_400
+_YEARS: Final = range(2, 9999)
+"""Years whose neighbouring months exist."""
+
+
+class State(NamedTuple):
+    """A use, and for a fault its reason."""
+
+    use: Use
+    reason: str | None = None
+
+    @property
+    def is_offered(self) -> bool:
+        """Whether the time counts as offered."""
+        return self.use not in (Use.NOT_OFFERED, Use.UNWATCHED)
+
+
+class Stretch(NamedTuple):
+    """A state that has lasted from the end of the previous stretch until `end`."""
+
+    end: datetime
+    state: State
+
+
+def state_of(record: MachineRecord) -> State:
+    """Return what has applied since the end of the sums of a sound record."""
+    return State(Use(record.use), record.reason)
+
+
+def is_sound(record: MachineRecord) -> bool:
+    """Whether a controller may have written this record. A user who may patch the status can write any."""
+    periods = (*record.windows, *record.months)
+    instants = (record.counted_until, *(each.start for each in periods))
+    return (
+        record.use in _USES
+        and len(record.windows) <= WINDOWS
+        and all(each.year in _YEARS for each in instants)
+        and all(map(_has_sound_sums, periods))
+    )
+
+
+def _has_sound_sums(period: Period) -> bool:
+    sums = [getattr(period, name) for name in _FIELDS.values()] + [each.seconds for each in period.faults]
+    return len(period.faults) <= _MOST_FAULTS and min(sums) >= 0 and max(sums) <= _MOST_SECONDS
+
+
+def counted(record: MachineRecord, stretches: Iterable[Stretch]) -> MachineRecord:
+    """Return the record with these stretches in its sums. They begin at `countedUntil`."""
+    windows, months, start = list(record.windows), list(record.months), record.counted_until
+    for end, state in stretches:
+        if end > start and state.use is not Use.NOT_OFFERED:
+            _add_to_windows(windows, start, end, state)
+            _add_to_months(months, start, end, state)
+        start = max(start, end)
+    oldest = month_before(month_of(start))
+    return attrs.evolve(
+        record,
+        counted_until=start,
+        windows=tuple(windows[-WINDOWS:]),
+        months=tuple(each for each in months if each.start >= oldest)[-2:],
+    )
+
+
+def month_of(at: datetime) -> datetime:
+    """Return the beginning of the month, in UTC."""
+    return at.astimezone(UTC).replace(day=1, hour=0, minute=0, second=0, microsecond=0)
+
+
+def month_before(month: datetime) -> datetime:
+    """Return the beginning of the previous month."""
+    return month_of(month - timedelta(days=1))
+
+
+def month_after(month: datetime) -> datetime:
+    """Return the beginning of the next month."""
+    return month_of(month + timedelta(days=31))
+
+
+def total(periods: Iterable[Period]) -> Period | None:
+    """Return the sums of several periods, from the first start to the last end; None without any."""
+    if not (periods := list(periods)):
+        return None
+    faults: dict[str, int] = {}
+    for fault in (fault for each in periods for fault in each.faults):
+        faults[fault.reason] = faults.get(fault.reason, 0) + fault.seconds
+    return Period(
+        start=min(each.start for each in periods),
+        end=max(each.end for each in periods),
+        faults=tuple(FaultTime(reason=reason, seconds=seconds) for reason, seconds in faults.items()),
+        **{name: sum(getattr(each, name) for each in periods) for name in _FIELDS.values()},
+    )
+
+
+def _add_to_windows(windows: list[Period], start: datetime, end: datetime, state: State) -> None:
+    """A window goes on until a time that is not offered. A gap is an entry of its own."""
+    last = windows[-1] if windows else None
+    if last is None or last.end != start or bool(last.unwatched) is state.is_offered:
+        windows.append(Period(start=start, end=start))
+    windows[-1] = _with_seconds(windows[-1], start, end, state)
+
+
+def _add_to_months(months: list[Period], start: datetime, end: datetime, state: State) -> None:
+    for month, first, last in _by_month(start, end):
+        index = next((n for n, each in enumerate(months) if month_of(each.start) == month), len(months))
+        if index == len(months):
+            months.append(Period(start=month, end=first))
+        months[index] = _with_seconds(months[index], first, last, state)
+
+
+def _by_month(start: datetime, end: datetime) -> Iterator[tuple[datetime, datetime, datetime]]:
+    """Yield the month, start and end of the parts of a stretch in its last two months."""
+    newer = month_of(end)
+    for month, limit in ((month_before(newer), newer), (newer, end)):
+        if (first := max(start, month)) < limit:
+            yield month, first, limit
+
+
+def _with_seconds(period: Period, start: datetime, end: datetime, state: State) -> Period:
+    seconds = round((end - start).total_seconds())
+    if state.use is not Use.FAULT:
+        name = _FIELDS[state.use]
+        return attrs.evolve(period, end=end, **{name: getattr(period, name) + seconds})
+    reason = state.reason or ""
+    before = sum(each.seconds for each in period.faults if each.reason == reason)
+    others = (each for each in period.faults if each.reason != reason)
+    return attrs.evolve(period, end=end, faults=(*others, FaultTime(reason=reason, seconds=before + seconds)))

@@ -1,0 +1,161 @@
+"""What has become of the offered time of each host, from the records in the statuses (ADR/0072)."""
+
+from collections.abc import Iterable, Iterator, Mapping
+from datetime import datetime, timedelta
+from typing import Final, TypeAlias
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_record import Period
+from fivespot.core.arguments import require
+from fivespot.core.decision.observation import MachineView, Unseen
+from fivespot.core.decision.record.stretches import stretches_since
+from fivespot.core.decision.record.sums import counted, is_sound, month_of, state_of
+from fivespot.core.instant import format_instant, require_aware
+from fivespot.core.text import listed, natural_order
+from fivespot.core.tools.doctor.checks import Diagnosis, Grade
+from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.remarks import grouped
+from fivespot.core.values import short_repr
+
+Cell: TypeAlias = str | float | datetime
+USES: Final = ("offered", "lent", "joining", "owner", "administrator", "fault", "unknown", "unwatched")
+"""The sums of a period. `offered` is that of the next six."""
+_RECENT: Final = timedelta(days=7)
+_JUST_NOW: Final = timedelta(minutes=1)
+
+
+@attrs.frozen(kw_only=True)
+class MachineHistory:
+    """The record of one machine, up to an instant.
+
+    Attributes:
+        machine: `namespace/name`.
+        windows: at most seven, the oldest first. One with `unwatched` seconds is a gap.
+        months: the last month and the present one in UTC, as far as they have any time.
+        is_open: whether the last window goes on.
+    """
+
+    machine: str
+    labels: Mapping[str, str]
+    windows: tuple[Period, ...] = ()
+    months: tuple[Period, ...] = ()
+    is_open: bool = False
+
+    __repr__ = short_repr()
+
+    @property
+    def last_window(self) -> Period | None:
+        """The newest window that is no gap; None without one."""
+        return next((each for each in reversed(self.windows) if not each.unwatched), None)
+
+    def month(self, at: datetime) -> Period | None:
+        """Return the sums of the month that has this instant; None if the record has none."""
+        first = month_of(require_aware(at))
+        return next((each for each in self.months if each.start == first), None)
+
+    def records(self) -> Iterator[dict[str, Cell]]:
+        """Yield a flat mapping for each window, with hours: the rows of `5spot history -o csv`."""
+        for window in self.windows:
+            yield {"machine": self.machine, **flat(window)}
+
+
+def histories(
+    fleet: Fleet, at: datetime | None = None, *, led_until: datetime | None = None
+) -> tuple[MachineHistory, ...]:
+    """Return the history of each machine, by namespace and name. Without a record, it is empty.
+
+    Args:
+        fleet: from a cluster, or from an export with statuses.
+        at: when the objects were read. The default is the last write that any of their records shows.
+        led_until: if no controller leads at `at`, the end of the last one. The time since then is unknown.
+    """
+    require("fleet", fleet, Fleet, "a Fleet")
+    views = sorted((each.view for each in fleet.machines), key=lambda each: natural_order(each.metadata.key))
+    at = require_aware(at) if at is not None else last_write(fleet)
+    outage = Unseen(require_aware(led_until, "led_until")) if led_until is not None else None
+    return tuple(history_of(each, at, outage) for each in views)
+
+
+def last_write(fleet: Fleet) -> datetime | None:
+    """Return the newest instant in any record; None without one. An export is at least so new."""
+    records = (each.view.status.record for each in fleet.machines)
+    return max((each.counted_until for each in records if each is not None and is_sound(each)), default=None)
+
+
+def history_of(machine: MachineView, at: datetime | None, outage: Unseen | None = None) -> MachineHistory:
+    """Return the history of one machine. It includes the time since the last write of the status."""
+    meta, record = machine.metadata, machine.status.record
+    if record is None or at is None or not is_sound(record):
+        return MachineHistory(machine=meta.key, labels=meta.labels)
+    now = at.replace(microsecond=0)
+    whole = counted(record, stretches_since(record, machine.status.conditions, now, outage))
+    last = whole.windows[-1] if whole.windows else None
+    goes_on = last is not None and last.end == whole.counted_until and not last.unwatched
+    return MachineHistory(
+        machine=meta.key,
+        labels=meta.labels,
+        windows=whole.windows,
+        months=whole.months,
+        is_open=goes_on and state_of(record).is_offered,
+    )
+
+
+def flat(period: Period) -> dict[str, Cell]:
+    """Return the instants of a period, the hours of each use, and the reasons of its faults."""
+    hours = {f"{use}_hours": round(getattr(period, use) / 3600, 4) for use in USES}
+    return {"start": period.start, "end": period.end, **hours, "faults": " ".join(fault_reasons(period))}
+
+
+def fault_reasons(period: Period) -> list[str]:
+    """Return the reasons of a period's faults, the longest first."""
+    return [each.reason for each in sorted(period.faults, key=lambda each: -each.seconds)]
+
+
+def is_lost(period: Period) -> bool:
+    """Whether faults have taken at least half of the offered time."""
+    return period.fault > 0 and 2 * period.fault >= period.offered
+
+
+def lost_in_a_row(history: MachineHistory) -> int:
+    """Return how many of the last windows are lost, without one in between that is not."""
+    windows = [each for each in reversed(history.windows) if not each.unwatched]
+    return next((count for count, each in enumerate(windows) if not is_lost(each)), len(windows))
+
+
+def worst_first(found: Iterable[MachineHistory]) -> list[MachineHistory]:
+    """Order by faults alone. An order by lent hours would rank the owners by their absence."""
+
+    def badness(history: MachineHistory) -> tuple[int, int, int]:
+        last = history.last_window
+        return lost_in_a_row(history), last.fault if last else 0, sum(each.fault for each in history.windows)
+
+    return sorted(found, key=badness, reverse=True)
+
+
+def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[Diagnosis]:
+    """Yield a finding for each fault to which hosts have lost their last window.
+
+    During a window, the conditions name the present fault instead.
+    """
+    lost = []
+    for machine in machines:
+        record = machine.status.record
+        if record is None or not record.windows or not is_lost(last := record.windows[-1]):
+            continue
+        if is_sound(record) and not state_of(record).is_offered and now - last.end < _RECENT:
+            lost.append((fault_reasons(last)[0], machine.metadata.key))
+    for reason, found in grouped(lost, lambda each: each[0]).items():
+        keys, row = tuple(key for _, key in found), reasons.row_of(reason)
+        whose = "its" if len(keys) == 1 else "their"
+        message = f"{listed(keys)} lost {whose} last window to {reason}: {row.meaning}"
+        yield Diagnosis(Grade.WARNING, "Last window", message, "for the hours, run: 5spot history -A", keys)
+
+
+def past_warnings(fleet: Fleet, at: datetime, now: datetime) -> list[str]:
+    """Return a warning if a result for a past instant could be taken for a record: the fleet has run."""
+    if now - at <= _JUST_NOW or not any(each.view.status.phase for each in fleet.machines):
+        return []
+    text = "this is no record: it is computed from the present schedules and statuses"
+    return [f"{format_instant(at)} is in the past, but {text}. For what has happened, run `5spot history`"]

@@ -1,0 +1,127 @@
+"""The histories of a fleet, added up for a table or a page."""
+
+from collections.abc import Sequence
+from datetime import datetime
+from enum import Enum
+from typing import Final, NamedTuple
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.api.machine_record import Period
+from fivespot.core.decision.record.sums import total
+from fivespot.core.text import natural_order
+from fivespot.core.tools.history import MachineHistory, fault_reasons, is_lost, lost_in_a_row
+from fivespot.core.tools.remarks import grouped
+
+_NO_LABEL: Final = "(none)"
+_WHOLE: Final = 0.9
+"""A window of which this share was lent needs no explanation: each join takes some time."""
+_IN_WORDS: Final = {
+    reasons.NODE_NOT_READY: "asleep or off",
+    reasons.AGENT_NOT_SEEN: "no agent",
+    reasons.AGENT_SILENT: "its agent has stopped",
+    reasons.DISK_PRESSURE: "a full disk",
+    reasons.NETWORK_UNAVAILABLE: "no network for pods",
+    reasons.NO_CONSENT: "no consent",
+    reasons.PROVISIONING_TIMED_OUT: "it did not join",
+}
+"""The usual faults, for readers who do not run the cluster."""
+_CAUSES: Final = {
+    "owner": "its owner",
+    "administrator": "an administrator",
+    "joining": "joining",
+    "unknown": "unknown: no controller saw it",
+}
+
+
+class Result(Enum):
+    """One window at a glance. The value is for a legend."""
+
+    LENT = "lent"
+    PARTLY_LENT = "partly lent"
+    NOT_LENT = "not lent"
+    LOST = "lost to a fault"
+    UNKNOWN = "unknown"
+
+
+class MonthRow(NamedTuple):
+    """The month of one machine, or of those with one value of a label. `sums` is None without any time."""
+
+    name: str
+    hosts: int
+    sums: Period | None
+
+
+@attrs.frozen(kw_only=True)
+class HistoryReport:
+    """The histories at the instant `at`.
+
+    Attributes:
+        month: the beginning of the month that is shown.
+        label: by which `groups` adds up the machines.
+        timezone: of the times that are shown.
+    """
+
+    histories: Sequence[MachineHistory]
+    at: datetime
+    month: datetime
+    label: str | None = None
+    timezone: str = "UTC"
+
+    def month_total(self) -> Period | None:
+        """Return the month of all machines."""
+        return self._month_of(self.histories)
+
+    def last_windows(self) -> list[Period]:
+        """Return the last window of each machine that has one."""
+        return [window for each in self.histories if (window := each.last_window) is not None]
+
+    def groups(self) -> list[MonthRow]:
+        """Return a row for each value of the label, or for each machine. Those with faults come first."""
+        label = self.label
+        found = grouped(self.histories, lambda it: it.labels.get(label, _NO_LABEL) if label else it.machine)
+        rows = [MonthRow(name, len(members), self._month_of(members)) for name, members in found.items()]
+        return sorted(rows, key=lambda it: (-it.sums.fault if it.sums else 0, natural_order(it.name)))
+
+    def _month_of(self, histories: Sequence[MachineHistory]) -> Period | None:
+        return total(sums for each in histories if (sums := each.month(self.month)) is not None)
+
+
+def result_of(window: Period) -> Result:
+    """Return what a window was mostly."""
+    if is_lost(window):
+        return Result.LOST
+    if window.unwatched or 2 * window.unknown > window.offered:
+        return Result.UNKNOWN
+    if window.lent >= _WHOLE * window.offered:
+        return Result.LENT
+    return Result.PARTLY_LENT if window.lent else Result.NOT_LENT
+
+
+def fault_in_words(reason: str) -> str:
+    """Return `asleep or off (NodeNotReady)`, or only a reason that is rare."""
+    return f"{_IN_WORDS[reason]} ({reason})" if reason in _IN_WORDS else reason
+
+
+def causes_of(period: Period) -> list[str]:
+    """Return why a period was not lent: each fault, and then each other cause that is not negligible."""
+    if result_of(period) is Result.LENT and not period.faults:
+        return []
+    others = sorted(_CAUSES, key=lambda use: -getattr(period, use))
+    large = [use for use in others if getattr(period, use) > (1 - _WHOLE) * period.offered]
+    if not large and not period.faults and period.offered:
+        large = others[:1]
+    return [*map(fault_in_words, fault_reasons(period)), *(_CAUSES[use] for use in large)]
+
+
+def why_not_lent(history: MachineHistory) -> str:
+    """Return the causes of a machine's last window, and whether its record has a gap since; or ""."""
+    if not history.windows:
+        return "no record yet"
+    causes = causes_of(history.last_window) if history.last_window is not None else []
+    if (count := lost_in_a_row(history)) > 1:
+        causes[0] += f", {count} windows in a row"
+    if history.windows[-1].unwatched:
+        causes.append("since then no controller or provider")
+    return "; ".join(causes)

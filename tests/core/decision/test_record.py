@@ -1,0 +1,148 @@
+"""The sums of a record, and the time that no controller has seen. Whole nights are in tests/faults."""
+
+from datetime import UTC, datetime, timedelta
+from itertools import accumulate
+
+import attrs
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from fivespot.core.api.common import Condition
+from fivespot.core.api.machine_record import MachineRecord, Period, Use
+from fivespot.core.decision.observation import Unseen
+from fivespot.core.decision.record.stretches import Present, stretches_since
+from fivespot.core.decision.record.sums import State, Stretch, counted, is_sound, total
+from fivespot.core.zones import zone
+from tests.support.records import ASLEEP, HOUR, LENT, OUT, OWNER
+
+EVENING = datetime(2026, 3, 2, 19, tzinfo=UTC)
+UNWATCHED = State(Use.UNWATCHED)
+
+
+def at(hours: float) -> datetime:
+    return EVENING + hours * HOUR
+
+
+def record(state: State, *, due: float | None = None, since: datetime = EVENING) -> MachineRecord:
+    changes = at(due) if due is not None else None
+    return MachineRecord(
+        counted_until=since, use=state.use.value, reason=state.reason, offer_changes_at=changes
+    )
+
+
+def hours(period: Period) -> dict[str, float]:
+    uses = ("lent", "joining", "owner", "administrator", "fault", "unknown", "unwatched")
+    return {use: getattr(period, use) / 3600 for use in uses if getattr(period, use)}
+
+
+def windows(stored, now, outage=None, present=None, conditions=()) -> list[dict[str, float]]:
+    return [
+        *map(hours, counted(stored, stretches_since(stored, conditions, at(now), outage, present)).windows)
+    ]
+
+
+@given(st.lists(st.tuples(st.integers(1, 200_000), st.sampled_from([LENT, OWNER, OUT, ASLEEP])), max_size=12))
+def test_each_offered_second_has_one_use(steps):
+    ends = accumulate((timedelta(seconds=seconds) for seconds, _ in steps), initial=at(24 * 20))
+    stretches = [Stretch(end, state) for end, (_, state) in zip([*ends][1:], steps, strict=True)]
+    stepwise = first = record(OUT, since=at(24 * 20))
+    for stretch in stretches:
+        stepwise = counted(stepwise, [stretch])
+    assert stepwise == counted(first, stretches)
+    assert all(each.offered == (each.end - each.start).total_seconds() for each in stepwise.windows)
+    for use, states in (("lent", [LENT]), ("fault", [ASLEEP]), ("offered", [LENT, OWNER, ASLEEP])):
+        expected = sum(seconds for seconds, state in steps if state in states)
+        assert sum(getattr(each, use) for each in stepwise.months) == expected
+
+
+def test_only_seven_windows_stay_and_the_month_has_all():
+    nights = (Stretch(at(12 * n), LENT if n % 2 else OUT) for n in range(1, 21))
+    found = counted(record(OUT), nights)
+    assert (len(found.windows), found.windows[-1].start, total(found.months).lent) == (7, at(216), 120 * 3600)
+
+
+def test_window_that_never_ends_is_split_into_two_months():
+    now = datetime(2027, 3, 2, 12, tzinfo=UTC)
+    found = counted(record(LENT), stretches_since(record(LENT), (), now, None))
+    assert [(each.start, each.end) for each in found.windows] == [(EVENING, now)]
+    assert [(each.start.month, hours(each)) for each in found.months] == [
+        (2, {"lent": 28 * 24}),
+        (3, {"lent": 36}),
+    ]
+
+
+def test_night_of_a_change_of_the_clocks_has_its_real_hours():
+    start, end = (
+        datetime(2026, 3, day, hour, tzinfo=zone("Europe/Berlin")) for day, hour in ((28, 19), (29, 7))
+    )
+    found = counted(record(LENT, since=start.astimezone(UTC)), [Stretch(end.astimezone(UTC), LENT)])
+    assert hours(found.windows[0]) == {"lent": 11}
+
+
+OPEN = Present(LENT, has_stayed_open=True)
+OUTAGES = {
+    "a new leader": (OWNER, 12, 2, Unseen(at(2) - timedelta(seconds=20)), Present(LENT), [{"owner": 2}]),
+    "open before and after": (LENT, 12, 5, Unseen(at(1)), OPEN, [{"lent": 5}]),
+    "asleep afterwards": (LENT, 12, 5, Unseen(at(1)), Present(ASLEEP), [{"lent": 1, "unknown": 4}]),
+    "asleep in between": (
+        LENT, 12, 5, Unseen(at(1)), OPEN._replace(ready_changed_at=at(2)), [{"lent": 1, "unknown": 4}]
+    ),
+    "found awake again": (LENT, 12, 5, Unseen(at(1), at(3), at(2)), OPEN, [{"lent": 3, "unknown": 2}]),
+    "no election": (OWNER, 12, 5, Unseen(None), Present(LENT), [{"unknown": 5}]),
+    "found as it was": (ASLEEP, 12, 5, Unseen(at(1), at(3)), Present(LENT), [{"fault": 3, "unknown": 2}]),
+    "found open": (LENT, 12, 5, Unseen(at(1), at(3)), Present(OWNER), [{"lent": 5}]),
+    "past the end": (LENT, 12, 14, Unseen(at(1)), Present(OUT, at(12), has_stayed_open=True), [{"lent": 12}]),
+    "past the start": (OUT, 2, 5, Unseen(at(1)), Present(LENT, at(2)), [{"unknown": 3}]),
+    "between two windows": (OUT, 12, 5, Unseen(at(1)), Present(OUT, at(-1)), []),
+    "a whole window": (OUT, 2, 20, Unseen(at(1)), Present(OUT, at(14)), [{"unwatched": 12}]),
+    "also the provider": (OUT, 2, 20, Unseen(at(1)), Present(OUT, at(-10)), [{"unwatched": 18}]),
+    "until the next night": (
+        LENT, 12, 25, Unseen(at(1)), Present(LENT, at(24), has_stayed_open=True),
+        [{"lent": 12}, {"unwatched": 12}, {"lent": 1}],
+    ),
+    "an edited schedule": (LENT, 12, 5, Unseen(at(1)), Present(OUT, at(3)), [{"lent": 1}, {"unwatched": 2}]),
+    "an override": (OUT, None, 5, Unseen(at(1)), Present(LENT), [{"unwatched": 4}]),
+    "a frozen process": (OWNER, 12, 20, None, Present(OUT, at(12)), [{"owner": 12}]),
+    "read without a leader": (
+        LENT, 12, 20, Unseen(at(1)), None, [{"lent": 1, "unknown": 11}, {"unwatched": 8}]
+    ),
+    "read before the next window": (OUT, 12, 5, Unseen(at(1)), None, []),
+    "read after a missed end": (LENT, 12, 20, None, None, [{"lent": 12}, {"unwatched": 8}]),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("case", OUTAGES)
+def test_time_without_a_controller_is_neither_lent_nor_lost(case):
+    state, due, now, outage, present, expected = OUTAGES[case]
+    assert windows(record(state, due=due), now, outage, present) == expected
+
+
+def test_window_follows_the_provider_and_not_the_write():
+    late = 2 + 1 / 60
+    (opening,) = counted(
+        record(OUT), stretches_since(record(OUT), (), at(late), None, Present(LENT, at(2)))
+    ).windows
+    assert (opening.start, opening.joining) == (at(2), 60)
+    assert windows(record(LENT), late, None, Present(OUT, at(2))) == [{"lent": 2}]
+
+
+def test_status_of_an_earlier_release_makes_its_time_unknown():
+    changed = Condition(type="Ready", status="True", reason="x", message="", last_transition_time=at(3))
+    assert windows(record(OWNER, due=12), 5, None, Present(LENT), (changed,)) == [{"unknown": 5}]
+    of_another = attrs.evolve(changed, type="example.com/Checked")
+    assert windows(record(OWNER, due=12), 5, None, Present(LENT), (of_another,)) == [{"owner": 5}]
+
+
+@pytest.mark.parametrize(
+    "damage",
+    [
+        {"use": "Busy"},
+        {"counted_until": datetime.min.replace(tzinfo=UTC)},
+        {"windows": (Period(start=EVENING, end=EVENING),) * 8},
+        {"months": (Period(start=EVENING, end=EVENING, lent=-1),)},
+        {"months": (Period(start=EVENING, end=EVENING, owner=2**63 - 1),)},
+    ],
+)
+def test_damaged_record_is_not_sound(damage):
+    assert (is_sound(record(LENT)), is_sound(attrs.evolve(record(LENT), **damage))) == (True, False)
