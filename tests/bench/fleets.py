@@ -9,6 +9,8 @@ import time
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from datetime import UTC, datetime, timedelta
+from functools import partial
+from itertools import cycle
 from pathlib import Path
 
 import attrs
@@ -23,6 +25,7 @@ from tests.support import builders
 from tests.support.controlplane.controlplane import ControlPlane
 from tests.support.controlplane.ports import free_ports
 from tests.support.k0smotron.releases import V1
+from tests.support.records import usual_record
 from tests.support.resources import NAMESPACES
 
 SM = Resource("5spot.finos.org", "v1beta1", "scheduledmachines", "ScheduledMachine", namespaced=True)
@@ -118,6 +121,17 @@ async def add_machine(gateway: Gateway, namespace: str, name: str, provider: str
     body["spec"]["schedule"]["name"] = provider
     body["spec"]["nodeTaints"] = [{"key": "spot", "value": "true", "effect": "NoSchedule"}]
     await gateway.create(SM, namespace, body)
+
+
+async def fill_records(gateway: Gateway, machines: Iterable[tuple[str, str]]) -> None:
+    """Give each machine, by namespace and name, a full record whose last window has just ended."""
+    now = datetime.now(UTC).replace(microsecond=0)
+    # Equal instants could share their memory, and the windows of a real fleet end at many instants.
+    bodies = [{"status": {"record": usual_record(n, now - timedelta(seconds=n))}} for n in range(500)]
+    await in_parallel(
+        partial(gateway.merge_patch, SM, *key, body, subresource="status")
+        for key, body in zip(machines, cycle(bodies))
+    )
 
 
 async def create_host(gateway: Gateway, namespace: str, name: str) -> None:

@@ -1,8 +1,7 @@
-"""Reclaims by this checkout and by the commit in $FIVESPOT_BENCH_COMMIT, which take turns.
+"""Reclaims and kill switches by this checkout and by the commit in $FIVESPOT_BENCH_COMMIT, which take turns.
 
-Without the variable, this measures what the condition DisruptionTarget costs. In each turn, a new controller
-process reclaims a scripted Node with forty pods. The times are from the audit log. The target for the
-deletion of the Node is 1.1 times that of a commit without the condition.
+Without the variable, this measures what the condition DisruptionTarget and the records cost. Each turn has a
+new controller process. The times are from the audit log.
 """
 
 import os
@@ -15,19 +14,21 @@ from functools import partial
 import pytest
 
 from tests.bench import fleets
-from tests.bench.test_opening import TURNS, plane, reclaim_all, shown, until_deleted, with_crowd  # noqa: F401
+from tests.bench.test_opening import TURNS, kill_all, plane, reclaim_all, shown, until_deleted, with_crowd  # noqa: F401
 from tests.live.product import IN_CHILD, ROOT
 
 COMMIT = os.environ.get("FIVESPOT_BENCH_COMMIT", "")
 UNMARKED = "16b439c"
 """A commit that deletes pods without the condition DisruptionTarget, and without Events."""
+UNRECORDED = "18803d0"
+"""A commit that keeps no `status.record`."""
 PODS = 40
 
 pytestmark = pytest.mark.timeout(1800)
 
 
-def take_turns(plane, folder, commit, name, machines, **story):  # noqa: F811 - the fixture
-    """Let both versions reclaim new machines. Return the namespaces of this checkout, and of the commit."""
+def take_turns(plane, folder, commit, name, machines, story):  # noqa: F811 - the fixture
+    """Tell a story with both versions. Return the namespaces of this checkout, and of the commit."""
     old = folder / "old"
     old.mkdir()
     archive = subprocess.check_output(["git", "archive", commit], cwd=ROOT)
@@ -40,7 +41,7 @@ def take_turns(plane, folder, commit, name, machines, **story):  # noqa: F811 - 
                 plane, folder, "--no-leader-elect", PYTHONPATH=str(checkout / "src")
             ) as running:
                 running.wait(bool)
-                work = partial(reclaim_all, running, worker=nullcontext(), **story)
+                work = partial(story, running, worker=nullcontext())
                 with_crowd(plane, running, namespaces[-1], machines, work)
     return used.values()
 
@@ -49,9 +50,23 @@ def take_turns(plane, folder, commit, name, machines, **story):  # noqa: F811 - 
 def test_reclaims_by_two_versions(plane, tmp_path):  # noqa: F811 - the fixture
     ours, theirs = (
         shown(took for namespace in namespaces for took in until_deleted(plane, namespace, "nodes"))
-        for namespaces in take_turns(plane, tmp_path, COMMIT, "version", 20, pods=0, soon=True)
+        for namespaces in take_turns(
+            plane, tmp_path, COMMIT, "version", 20, partial(reclaim_all, pods=0, soon=True)
+        )
     )
     print(f"\n20 reclaims soon after the joins: {ours}; by {COMMIT}: {theirs}")
+
+
+def test_kill_switches_by_two_versions(plane, tmp_path):  # noqa: F811 - the fixture
+    commit = COMMIT or UNRECORDED
+    ours, theirs = (
+        [took for namespace in namespaces for took in until_deleted(plane, namespace)]
+        for namespaces in take_turns(plane, tmp_path, commit, "switches", 100, kill_all)
+    )
+    ratio = statistics.median(ours) / statistics.median(theirs)
+    print(
+        f"\n100 kill switches: {shown(ours)}; by {commit}: {shown(theirs)}; {ratio:.2f} times (target 1.15)"
+    )
 
 
 def test_reclaim_of_forty_pods_by_two_versions(plane, tmp_path):  # noqa: F811 - the fixture
@@ -59,7 +74,9 @@ def test_reclaim_of_forty_pods_by_two_versions(plane, tmp_path):  # noqa: F811 -
     commit = COMMIT or UNMARKED
     ours, theirs = (
         [steps_of_reclaim(plane, namespace) for namespace in namespaces]
-        for namespaces in take_turns(plane, tmp_path, commit, "forty", 1, pods=PODS, soon=False)
+        for namespaces in take_turns(
+            plane, tmp_path, commit, "forty", 1, partial(reclaim_all, pods=PODS, soon=False)
+        )
     )
     print(f"\na reclaim with {PODS} pods, medians of {TURNS} turns (target for the Node: 1.1 times)")
     for step in ours[0]:

@@ -204,18 +204,22 @@ def test_kill_switch_to_deletion(plane: ControlPlane, running: fleets.Running) -
 def test_a_hundred_kill_switches_to_deletions(plane: ControlPlane, running: fleets.Running) -> None:
     """The kill switches are set one after another. The audit log gives the time until each deletion."""
 
-    async def story(crowd: Crowd, worker: AbstractContextManager[None]) -> None:
-        await crowd.say(active=True)
-        await crowd.all_there()
-        await asyncio.to_thread(running.at_rest)
-        with worker:
-            for number in range(crowd.count):
-                await kill(crowd.gateway, crowd.namespace, f"box-{number}", on=True)
-            await crowd.none_left()
-        await at_rest(running)
-
     print("\n100 kill switches until the delete call:")
-    compare(plane, running, "killed-100", 100, story)
+    compare(plane, running, "killed-100", 100, partial(kill_all, running))
+
+
+async def kill_all(running: fleets.Running, crowd: Crowd, worker: AbstractContextManager[None]) -> None:
+    """Let machines with full records begin to join, and kill them while `worker` works."""
+    boxes = [f"box-{number}" for number in range(crowd.count)]
+    await fleets.fill_records(crowd.gateway, [(crowd.namespace, box) for box in boxes])
+    await crowd.say(active=True)
+    await crowd.all_there()
+    await asyncio.to_thread(running.at_rest)
+    with worker:
+        for box in boxes:
+            await kill(crowd.gateway, crowd.namespace, box, on=True)
+        await crowd.none_left()
+    await at_rest(running)
 
 
 def compare(

@@ -124,13 +124,15 @@ def test_ten_thousand_machines(plane: ControlPlane, tmp_path: Path) -> None:
 def test_machines_with_their_nodes(
     start_control_plane: StartControlPlane, tmp_path: Path, machines: int
 ) -> None:
-    """All Nodes are in one child cluster, because the same server is every child."""
+    """All Nodes are in one child cluster, because the same server is every child. All records are full."""
     fleet = Fleet(namespaces=1, providers=machines // 20, machines=machines)
     with start_control_plane() as plane:
         crds.install(plane)
         product.install(plane)
         _restarted(plane, tmp_path, "no machines", 0)
         asyncio.run(_with_gateway(plane, lambda gateway: fleets.populate(gateway, plane, fleet)))
+        keys = [(fleet.namespace(n), f"desk-{n}") for n in range(machines)]
+        asyncio.run(_with_gateway(plane, lambda gateway: fleets.fill_records(gateway, keys)))
         asyncio.run(_with_gateway(plane, lambda gateway: _open_all(gateway, fleet)))
         with fleets.controller(plane, tmp_path, "--no-leader-elect") as running:
             took = running.wait(lambda _: _count_of_machines(plane) == machines, 1800)

@@ -1,4 +1,4 @@
-"""The size and the drawing time of the page, and `status` and `diff` on a cluster."""
+"""The size and the drawing time of the page, and `status`, `history` and `diff` on a cluster."""
 
 from datetime import UTC, datetime
 from pathlib import Path
@@ -7,6 +7,7 @@ from tests.bench.test_large_file import FLOORS, MACHINES, exported, fleet_text, 
 from tests.cli.views.screenshot import NOW, page_of
 from tests.support.browser import chromium
 from tests.support.desks import all_different, serving
+from tests.support.records import usual_record
 
 
 def test_page_of_a_thousand_different_machines(tmp_path: Path) -> None:
@@ -24,3 +25,17 @@ def test_status_and_diff_of_a_cluster(tmp_path: Path) -> None:
     with serving(exported(datetime.now(UTC)), kubeconfig):
         measure("status -A -o html", ("status", "-A", "-o", "html", *access), new)
         measure("diff NEW", ("diff", new, "-o", "json", *access), new, status=1)
+
+
+def test_history_of_a_cluster(tmp_path: Path) -> None:
+    """The target: with full records, `history` takes no longer than `status`."""
+    file, kubeconfig, now = tmp_path / "fleet.yaml", tmp_path / "kubeconfig", datetime.now(UTC)
+    file.write_text(fleet_text(MACHINES, FLOORS))
+    objects = exported(now)
+    for number, machine in enumerate(objects[FLOORS:]):
+        machine["status"]["record"] = usual_record(number, now.replace(microsecond=0))
+    with serving(objects, kubeconfig):
+        for output in ((), ("-o", "json"), ("-o", "html")):
+            for command in ("status", "history"):
+                line = (command, "-A", *output)
+                measure(" ".join(line), (*line, "--kubeconfig", kubeconfig), file)
