@@ -18,14 +18,14 @@ from fivespot.core.tools.views.history_report import (
 )
 
 _USES: Final = {
-    "lent": ("Lent", "lent"),
-    "joining": ("Joining", "joining"),
-    "owner": ("With the owners", "with_owner"),
-    "administrator": ("Kept out by an administrator", "disabled"),
-    "fault": ("Faults", "error"),
-    "unknown": ("Unknown", "not_lent"),
+    "lent": "Lent",
+    "joining": "Joining",
+    "owner": "With the owners",
+    "administrator": "Kept out by an administrator",
+    "fault": "Faults",
+    "unknown": "Unknown",
 }
-"""The name and the style of each part of the offered time."""
+"""The name of each part of the offered time."""
 _OPEN_ROWS: Final = 50
 """So many hosts are shown at first. The others are one click away."""
 
@@ -41,7 +41,7 @@ def page_of_history(report: HistoryReport) -> str:
         made=moment(report.at, report.timezone, year=True),
         totals=[*_totals(report, sums)],
         sums=sums,
-        parts=[*_parts(sums)],
+        parts=[(use, name, seconds) for use, name in _USES.items() if (seconds := getattr(sums, use))],
         faults=[
             (fault_in_words(it.reason), it.seconds) for it in sorted(sums.faults, key=lambda it: -it.seconds)
         ],
@@ -71,12 +71,6 @@ def _totals(report: HistoryReport, sums: Period) -> Iterator[tuple[str, str, str
     )
     lent = f"{sum(each.lent > 0 for each in last):,} of {len(report.histories):,}"
     yield "Hosts lent in their last window", lent, f"{sum(map(is_lost, last)):,} lost it to a fault"
-
-
-def _parts(sums: Period) -> Iterator[tuple[str, str, int]]:
-    for use, (name, style) in _USES.items():
-        if seconds := getattr(sums, use):
-            yield name, style, seconds
 
 
 def _share(seconds: int, of: int) -> str:

@@ -44,7 +44,7 @@ def _functions() -> Iterator[tuple[Callable[..., Any], dict[str, Any]]]:
     finding = core.lint(Fleet.from_documents({"kind": "Pod"}))[0]
     schedule = core.compile_schedule(NIGHTS["kind"], NIGHTS["spec"])
     found = [getattr(home, name) for home in (fivespot, core) for name in home.__all__]
-    owners = (FLEET, FLEET.machines[0], run, run.machines[0], finding, schedule)
+    owners = (FLEET, FLEET.machines[0], run, run.machines[0], finding, schedule, core.histories(FLEET)[0])
     with_methods = {
         it for it in found if inspect.isclass(it) and not issubclass(it, str | Exception) and _methods(it)
     }

@@ -8,16 +8,22 @@ import functools
 import itertools
 from collections import Counter
 from collections.abc import Iterable
+from datetime import timedelta
 
 import attrs
 import pytest
 
+from fivespot.core.api.codec import decode
+from fivespot.core.api.machine_record import MachineRecord
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.knowledge import Absent
+from fivespot.core.decision.observation import Unseen
 from tests.model import laws, model
 from tests.model.laws import LAWS, Seen
 from tests.model.model import NOW, Case
+from tests.model.observations import with_status
+from tests.support.records import usual_record
 from tests.support.sizes import FULL, SEED, sized
 
 # The tests share the verdict, so one worker runs them all.
@@ -176,3 +182,13 @@ def test_confirmed_part_is_not_read_again():
                 assert isinstance(getattr(obs, name), Absent), f"{case} asks for {part}, which was seen"
                 obs = attrs.evolve(obs, **{name: Absent(live=True)})
     assert asked > 500 / THIN
+
+
+def test_record_changes_no_decision_and_causes_no_write():
+    full = decode(usual_record(1, NOW - timedelta(days=1)), MachineRecord)
+    for case in model.anything(ANYTHING // 4):
+        obs = case.observation()
+        kept = attrs.evolve(with_status(obs, record=full), keeps_record=True, unseen=Unseen(None))
+        plain, recorded = decide(obs, NOW), decide(kept, NOW)
+        assert attrs.evolve(recorded, status=attrs.evolve(recorded.status, record=None)) == plain, case
+        assert (recorded.status.record == full) is (plain.status == obs.machine.status), case
