@@ -127,6 +127,8 @@ class FleetGauges:
 
 
 def _fails_to_join(machine: _Judged) -> bool:
+    if any(_sleeps_closed(machine.view, it) and it.severity >= Severity.FAULT for it in machine.troubles):
+        return True
     return is_joining(machine.view.status) and any(
         it.severity >= Severity.FAULT or it.reason == reasons.JOIN_RETRIED for it in machine.troubles
     )

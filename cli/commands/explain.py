@@ -34,7 +34,7 @@ from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, WAKE_UP, events_
 from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.explanation import Explanation, explain
 from fivespot.core.tools.fleet import Fleet
-from fivespot.core.tools.history import histories, last_write, past_warnings
+from fivespot.core.tools.history import histories, last_write, lost_in_a_row, past_warnings
 from fivespot.core.tools.outages import node_outage
 from fivespot.core.tools.selection import Selection, UnknownMachine, one_called
 from fivespot.core.tools.simulation.unknown_answers import provider_warnings
@@ -84,7 +84,7 @@ def command(
 
     Without --at, the command uses the stored status: the published answer of the provider, and the last
     status of the machine. In files, it computes the answer of a schedule that has no status. With --at, it
-    computes all answers, also for the past: `5spot history` has what has happened.
+    computes all answers, also for the past. `5spot history` shows the record of the past.
     """
     paths += more_paths
     with advice_last():
@@ -100,6 +100,7 @@ def command(
             machine = one_called(fleet, selection.full_names()[0])
         except UnknownMachine as error:
             raise click.BadParameter(str(error), param_hint="'MACHINE'") from error
+        read_at = last_write(fleet) if paths else present()
         neighbours = [it for it in fleet.sharing_host(machine) if it is not machine]
         fleet = attrs.evolve(fleet, machines=(machine,))
         when = instant_of(at, "--at", fleet, display_tz=display_tz) if at is not None else present()
@@ -118,15 +119,14 @@ def command(
         warnings.append(one_line(f"it {outage.warning}"))
     if paths and machine.paused_by:
         warnings.append(f"paused by {machine.paused_by}, so it neither joins nor leaves")
-    read_at = last_write(fleet) if paths else present()
     history = histories(fleet, read_at, led_until=obstacles.outages.led_until)[0]
     if output == "json":
         window = {"lastWindow": period_as_json(history.last_window)} if history.last_window else {}
         echo_json(_as_json(explained) | {"warnings": warnings} | window)
     else:
         timezone = display_tz or explained.timezone
-        # A script gets the released lines, unless there is a fault to tell of.
-        is_shown = sys.stdout.isatty() or bool(history.last_window and history.last_window.faults)
+        # A script gets the released lines, unless the window was lost.
+        is_shown = sys.stdout.isatty() or lost_in_a_row(history) > 0
         lines = list(
             _as_lines(explained, timezone, warnings, last_window_line(history, timezone) if is_shown else "")
         )

@@ -1,4 +1,4 @@
-"""`5spot history`: what has become of the offered time of each host."""
+"""`5spot history`: how the offered time of each host was used."""
 
 import asyncio
 from datetime import UTC, datetime
@@ -83,8 +83,7 @@ def command(
     last change in it. It only reads, and its exit status is 0 also if a host has lost a window.
     """  # noqa: D301 - click keeps the lines after a backspace
     if paths:
-        fleet, outages = _from_files(paths, selection, allowed), Outages()
-        at = last_write(fleet) or present()
+        (fleet, at), outages = _from_files(paths, selection, allowed), Outages()
     else:
         needs_zone = not display_tz and (output == "html" or len(selection.names) == 1)
         lease = (lease_namespace, lease_name)
@@ -101,7 +100,7 @@ def command(
         label=label,
         timezone=display_tz or (zones.pop() if len(zones) == 1 else "UTC"),
     )
-    _print(report, output, by_month=bool(month or label), is_named=len(selection.names) == 1)
+    _print(report, output, by_month=bool(month or label), is_named=bool(selection.names) and len(found) == 1)
     warnings = [*map(str, fleet.problems)]
     if missing := [each.machine for each in found if not each.windows]:
         count = counted(len(missing), "machine has", "machines have")
@@ -140,11 +139,14 @@ def _month_of(text: str, at: datetime) -> datetime:
     return kept[text]
 
 
-def _from_files(paths: tuple[str, ...], selection: Selection, allowed: "AllowedGroups") -> Fleet:
+def _from_files(
+    paths: tuple[str, ...], selection: Selection, allowed: "AllowedGroups"
+) -> tuple[Fleet, datetime]:
+    """Return the selected machines, and the last change of any machine in the files."""
     whole = load_fleet(paths, allowed, selection.scope())
     require_something(whole, paths)
     try:
-        return selection.of(whole)
+        return selection.of(whole), last_write(whole) or present()
     except UnknownMachine as error:
         raise click.BadParameter(str(error), param_hint="'MACHINE'") from error
 

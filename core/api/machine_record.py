@@ -60,12 +60,11 @@ class Period:
 
 @attrs.frozen(kw_only=True)
 class MachineRecord:
-    """The sums up to the last write of the status, and what has applied since."""
+    """The sums up to the last write of the status, and the use since then."""
 
     counted_until: datetime = prop("The end of the sums: when the status was last written.")
     use: str = prop(
-        "What has applied since then: Lent, Joining, Owner, Administrator, Fault, Unknown, "
-        "Unwatched or NotOffered."
+        "The use since then: Lent, Joining, Owner, Administrator, Fault, Unknown, Unwatched or NotOffered."
     )
     reason: str | None = prop("The reason of that fault.", default=None)
     offer_changes_at: datetime | None = prop(

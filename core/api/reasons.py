@@ -235,7 +235,7 @@ NODE_LEFT_OPEN: Final = _reason("NodeLeftOpen", _WARNING,
     "a machine with `spec.node` is deleted after its lent Node has lost the consent, so nothing closes it",
     "if the owner needs the host, taint and drain the Node by hand")
 FOREIGN_CORDON: Final = _reason("ForeignCordon", _WARNING,
-    "the Node of `spec.node` is open, but has a cordon that 5-Spot did not set",
+    "the Node is lent, but has a cordon that 5-Spot did not set",
     "when the cordon is no longer needed, run `kubectl uncordon`")
 LOCK_NOT_REPORTED: Final = _reason("LockNotReported", _WARNING,
     "`spec.reclaim.awayFor` has waited four hours for a desktop or console that has never reported a lock",

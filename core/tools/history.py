@@ -1,4 +1,4 @@
-"""What has become of the offered time of each host, from the records in the statuses (ADR/0072)."""
+"""How the offered time of each host was used, from the records in the statuses (ADR/0072)."""
 
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime, timedelta
@@ -158,4 +158,4 @@ def past_warnings(fleet: Fleet, at: datetime, now: datetime) -> list[str]:
     if now - at <= _JUST_NOW or not any(each.view.status.phase for each in fleet.machines):
         return []
     text = "this is no record: it is computed from the present schedules and statuses"
-    return [f"{format_instant(at)} is in the past, but {text}. For what has happened, run `5spot history`"]
+    return [f"{format_instant(at)} is in the past, but {text}. For the record, run `5spot history`"]

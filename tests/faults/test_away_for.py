@@ -111,6 +111,7 @@ def test_desktop_that_never_locks_gets_a_warning() -> None:
                 await say(desk, UNLOCK.word, *NEVER_LOCKED, then=120)
             assert "has not reported a lock yet" in here.status()["message"]
             assert here.condition("AgentReady")["reason"] == reason
+        assert here.status()["record"]["reason"] == "LockNotReported"
 
     run(story, onUnlock=True)
 

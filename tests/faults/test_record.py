@@ -112,6 +112,29 @@ async def test_override_and_an_edited_schedule_make_windows(here: Lab) -> None:
 
 @pytest.mark.quick(0)
 @story_of_a_lab
+async def test_cordon_by_somebody_else_counts_for_the_administrator(here: Lab) -> None:
+    await lend(here)
+    here.change_node(unschedulable=True)
+    await here.rest(600)
+    assert (minutes(here), here.condition("NodeUndisturbed")["reason"]) == (
+        [{"administrator": 10}],
+        "ForeignCordon",
+    )
+
+
+@pytest.mark.quick(0)
+@story_of_a_lab
+async def test_network_plugin_may_restart_during_a_loan(here: Lab) -> None:
+    await lend(here)
+    await here.rest(600)
+    key = "node.kubernetes.io/network-unavailable"
+    here.change_node(taints=[{"key": key, "effect": "NoSchedule", "timeAdded": here.child.world.now()}])
+    await here.rest(300)
+    assert minutes(here) == [{"lent": 12, "NetworkUnavailable": 3}]
+
+
+@pytest.mark.quick(0)
+@story_of_a_lab
 async def test_stopped_provider_leaves_a_gap(here: Lab) -> None:
     here.schedule(active=True, until=NOON + timedelta(minutes=10))
     await lend(here)

@@ -38,6 +38,8 @@ AGENT_PROBLEMS: Final = frozenset(
     {reasons.AGENT_NOT_SEEN, reasons.AGENT_SILENT, reasons.AGENT_OUTDATED, *_REASON_OF_FAILURE.values()}
 )
 """The reasons that cause a Warning, and count in the gauge."""
+OWNER_UNSEEN: Final = AGENT_PROBLEMS | {reasons.LOCK_NOT_REPORTED}
+"""With these reasons, no agent can say that the owner is away."""
 
 _START: Final = timedelta(minutes=4)
 """How long an agent may take to start, which includes the pull of its image, or to get a new list."""

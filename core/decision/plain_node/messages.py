@@ -84,13 +84,6 @@ def opening(node: str) -> str:
     return f"opening Node {node}"
 
 
-def foreign_cordon(node: str) -> str:
-    return (
-        f"Node {node} takes no pods: somebody else has cordoned it, and 5-Spot keeps that; "
-        f"to lift it: kubectl uncordon {node}"
-    )
-
-
 # Closing
 
 

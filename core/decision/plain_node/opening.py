@@ -96,13 +96,11 @@ def _keep_open(context: PlainContext, node: NodeView) -> Plan:
     if context.paused_by is not None:
         message = f"{message}; {shared.paused(context.paused_by)}"
     plan = keep(context, node, Presence.JOINED, reason, message)
-    cordon = ConditionState("False", reasons.FOREIGN_CORDON, messages.foreign_cordon(node.name))
     return attrs.evolve(
         plan,
         machine_ready=ConditionState(
             str(node.ready), reasons.MACHINE_READY if node.ready else reason, message
         ),
-        disturbed=cordon if node.unschedulable and not steps.has_our_cordon(node) else None,
     )
 
 

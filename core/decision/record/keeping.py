@@ -10,9 +10,9 @@ from fivespot.core.api.common import condition
 from fivespot.core.api.machine_record import MachineRecord, Use
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus, reason_of
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.knowledge import value_of
-from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
-from fivespot.core.decision.node.pressure import PRESSURES
+from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, value_of
+from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS, OWNER_UNSEEN
+from fivespot.core.decision.node.takes_no_pods import PRESSURES
 from fivespot.core.decision.record.stretches import Present, stretches_since
 from fivespot.core.decision.record.sums import State, counted, is_sound
 from fivespot.core.decision.want.override import Override
@@ -21,8 +21,10 @@ from fivespot.core.decision.want.verdict import is_punctual, overdue_at
 from fivespot.core.names import AGENT_TAINT, MEMORY_TAINT
 
 _OF_OWNER: Final = (Decider.RECLAIM, Decider.OWNER)
-_HIDES_OWNER: Final = frozenset({reasons.NODE_NOT_READY, *AGENT_PROBLEMS})
-"""With these faults, a host waits for an answer about its owner that no agent gives."""
+_HIDES_OWNER: Final = frozenset(
+    {reasons.NODE_NOT_READY, reasons.NODE_NOT_FOUND, reasons.NO_CONSENT, *CHILD_OUT_OF_REACH, *OWNER_UNSEEN}
+)
+"""With these faults, the controller cannot learn whether the owner still needs the host."""
 _BLOCKS_PODS: Final = frozenset({*PRESSURES.values(), reasons.NODE_OUT_OF_SERVICE})
 
 

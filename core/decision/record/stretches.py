@@ -51,7 +51,7 @@ def stretches_since(
     if outage is not None and outage.until is not None:
         # After that outage, a controller has found the status right. So an open Node has stayed open.
         begin = _begin_of(outage, record)
-        was_lent = before == _LENT and not _is_after(outage.ready_changed_at, begin)
+        was_lent = before == _LENT and not _is_after(outage.ready_changed_at, begin + _NO_GAP)
         if before.is_offered and not was_lent and outage.until - begin > _NO_GAP:
             yield Stretch(min(begin, now), before)
             yield Stretch(min(outage.until.replace(microsecond=0), now), _UNKNOWN)
@@ -107,7 +107,9 @@ def _unwatched(
     """The offer is known until its announced change, and since the provider's last change."""
     before, after, due = state_of(record), present.state, record.offer_changes_at
     was_lent = (
-        before == _LENT and present.has_stayed_open and not _is_after(present.ready_changed_at, lost_at)
+        before == _LENT
+        and present.has_stayed_open
+        and not _is_after(present.ready_changed_at, lost_at + _NO_GAP)
     )
     in_window = _LENT if was_lent else _UNKNOWN
     first, last = (in_window if each.is_offered else each for each in (before, after))

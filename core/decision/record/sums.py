@@ -44,14 +44,14 @@ class Stretch(NamedTuple):
 
 
 def state_of(record: MachineRecord) -> State:
-    """Return what has applied since the end of the sums of a sound record."""
+    """Return the state since the end of the sums of a sound record."""
     return State(Use(record.use), record.reason)
 
 
 def is_sound(record: MachineRecord) -> bool:
     """Whether a controller may have written this record. A user who may patch the status can write any."""
     periods = (*record.windows, *record.months)
-    instants = (record.counted_until, *(each.start for each in periods))
+    instants = (record.counted_until, *(at for each in periods for at in (each.start, each.end)))
     return (
         record.use in _USES
         and len(record.windows) <= WINDOWS

@@ -14,7 +14,7 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.lending import unreachable
 from fivespot.core.decision.node.agent_readiness import agent_readiness
-from fivespot.core.decision.node.pressure import pressure_on
+from fivespot.core.decision.node.takes_no_pods import with_node_that_takes_no_pods
 from fivespot.core.decision.observation import Failure, StepKind
 from fivespot.core.decision.owner.need import loan_after_keep
 from fivespot.core.decision.phase import Phase, Presence, phase_of
@@ -59,9 +59,7 @@ def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
     if plan.clear and plan.message and (missed := found.host_reset) is not None:
         message = f"{missed.message}; {message}"
     due_back, agent = return_of(context, node_stays=found.node_stays), agent_readiness(context)
-    pressure, pressure_at = pressure_on(context)
-    if pressure is not None:
-        plan = attrs.evolve(plan, disturbed=pressure)
+    plan, pressure_at = with_node_that_takes_no_pods(context, plan)
     state = ConditionState("True" if ready else "False", plan.reason, message or "")
     conditions, told = conditions_of(Sources(context, plan, found, state, due_back.condition, agent), phase)
     created = context.loan_began

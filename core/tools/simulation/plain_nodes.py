@@ -12,7 +12,7 @@ from fivespot.core.agent.owner.presence import answer
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition
 from fivespot.core.api.machine_status import reason_of
-from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
+from fivespot.core.decision.node.agent_readiness import OWNER_UNSEEN
 from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import FoundTaint, MachineView, NodeView
 from fivespot.core.decision.owner.ends import ends_of_hold
@@ -27,12 +27,11 @@ from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.simulation.agents import ALWAYS_AWAY, SimulatedOwner
 
-_NO_ANSWER: Final = AGENT_PROBLEMS | {reasons.LOCK_NOT_REPORTED}
 _LASTING: Final[Mapping[str, Collection[str]]] = {
     reasons.READY: LEFT_ALONE,
     reasons.NODE_UNDISTURBED: (reasons.NODE_OUT_OF_SERVICE,),
     reasons.SCHEDULED: (reasons.WAITING_FOR_OWNER, reasons.KEPT_BY_OWNER),
-    reasons.AGENT_READY: _NO_ANSWER,
+    reasons.AGENT_READY: OWNER_UNSEEN,
 }
 """For each type of condition, the reasons that change the future of a machine."""
 _NEVER_AWAY: Final = SimulatedOwner(presences=frozenset({-1}))
@@ -65,7 +64,7 @@ def owner_from_status(machine: MachineView, start: datetime) -> SimulatedOwner:
     """Return the owner of a machine's Node. A present owner leaves at `start`, if the agent reports."""
     if not awaits_absence(machine):
         return ALWAYS_AWAY
-    unseen = reason_of(machine.status, reasons.AGENT_READY) in _NO_ANSWER
+    unseen = reason_of(machine.status, reasons.AGENT_READY) in OWNER_UNSEEN
     is_off = reason_of(machine.status) == reasons.NODE_NOT_READY
     return _NEVER_AWAY if unseen or is_off else SimulatedOwner(left_at=start)
 

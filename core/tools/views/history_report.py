@@ -17,6 +17,8 @@ from fivespot.core.tools.remarks import grouped
 _NO_LABEL: Final = "(none)"
 _WHOLE: Final = 0.9
 """A window of which this share was lent needs no explanation: each join takes some time."""
+_NEGLIGIBLE: Final = 0.01
+"""So much of a window may go to faults without a remark: a host needs some time to wake."""
 _IN_WORDS: Final = {
     reasons.NODE_NOT_READY: "asleep or off",
     reasons.AGENT_NOT_SEEN: "no agent",
@@ -106,7 +108,7 @@ def fault_in_words(reason: str) -> str:
 
 def causes_of(period: Period) -> list[str]:
     """Return why a period was not lent: each fault, and then each other cause that is not negligible."""
-    if result_of(period) is Result.LENT and not period.faults:
+    if result_of(period) is Result.LENT and period.fault <= _NEGLIGIBLE * period.offered:
         return []
     others = sorted(_CAUSES, key=lambda use: -getattr(period, use))
     large = [use for use in others if getattr(period, use) > (1 - _WHOLE) * period.offered]

@@ -16,9 +16,9 @@ from fivespot.core.names import LEADER_LEASE, SYSTEM_NAMESPACE
 from tests.cli.running import lines, one_line, run, written
 from tests.support import builders
 from tests.support.builders import Manifest
-from tests.support.desks import desks, nights, serving, stored
+from tests.support.desks import desks, nights, placed, serving, stored
 from tests.support.faultyapi.server import FakeApi
-from tests.support.records import HOUR, LATE, LOST, WHOLE, record_of
+from tests.support.records import ASLEEP, HOUR, LATE, LENT, LOST, WHOLE, record_of
 
 MORNING = datetime(2026, 3, 4, 6, 30, tzinfo=UTC)
 """The end of a window. The one three days before it has 5.5 hours in February."""
@@ -66,6 +66,29 @@ def test_name_shows_each_window_in_the_zone_that_is_asked_for(export: Path) -> N
         "Wed 04 Mar 03:30 to Wed 04 Mar 15:30 12.0 7.0 0.0 5.0 0.0 0.0 0.0 its owner"
     )
     assert words(out, "February").startswith("February 2026 (UTC) 5.5 5.5")
+
+
+def test_name_in_two_namespaces_shows_both(tmp_path: Path) -> None:
+    out = history(written(tmp_path, *office(), *placed("lab", office())), "desk-01")
+    assert len(lines(out, "/desk-01")) == 2
+
+
+def test_hours_in_an_export_do_not_depend_on_the_selection(tmp_path: Path) -> None:
+    objects = office()
+    objects[1]["status"] = {"record": {"countedUntil": format_instant(MORNING - 50 * HOUR), "use": "Lent"}}
+    export = written(tmp_path, *objects)
+    assert "March 2026 (UTC): 50.0 of 50.0" in history(export, "desk-01", "--month")
+    assert (
+        json.loads(run("explain", "desk-01", "-f", export, "-o", "json").out)["lastWindow"]["seconds"]["lent"]
+        == 180_000
+    )
+
+
+def test_late_wake_is_no_cause(tmp_path: Path) -> None:
+    objects = office()
+    objects[1]["status"]["record"] = record_of([[(0.01, ASLEEP), (11.99, LENT)]], MORNING)
+    export = written(tmp_path, *objects)
+    assert "asleep" not in one_line(history(export), "desk-01") + run("explain", "desk-01", "-f", export).out
 
 
 def test_month_is_added_up_by_a_label(export: Path) -> None:

@@ -139,6 +139,7 @@ def test_status_of_an_earlier_release_makes_its_time_unknown():
     [
         {"use": "Busy"},
         {"counted_until": datetime.min.replace(tzinfo=UTC)},
+        {"windows": (Period(start=EVENING, end=datetime.max.replace(tzinfo=UTC)),)},
         {"windows": (Period(start=EVENING, end=EVENING),) * 8},
         {"months": (Period(start=EVENING, end=EVENING, lent=-1),)},
         {"months": (Period(start=EVENING, end=EVENING, owner=2**63 - 1),)},

@@ -1019,7 +1019,7 @@ spec:
                     format: date-time
                     maxLength: 35
                   use:
-                    description: 'What has applied since then: Lent, Joining, Owner, Administrator, Fault, Unknown, Unwatched or NotOffered.'
+                    description: 'The use since then: Lent, Joining, Owner, Administrator, Fault, Unknown, Unwatched or NotOffered.'
                     type: string
                   reason:
                     description: The reason of that fault.

@@ -1,0 +1,61 @@
+"""A lent Node on which Kubernetes places no pod, because of a pressure or of a cordon by somebody else."""
+
+from datetime import datetime, timedelta
+from typing import Final
+
+import attrs
+
+from fivespot.core.api import reasons
+from fivespot.core.decision.context import ReconcileContext
+from fivespot.core.decision.knowledge import value_of
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.phase import Presence
+from fivespot.core.decision.plan import ConditionState, Plan
+from fivespot.core.instant import instant_or_none, later
+from fivespot.core.names import CORDONED_BY
+
+_NO_NETWORK: Final = "node.kubernetes.io/network-unavailable"
+PRESSURES: Final = {
+    "node.kubernetes.io/disk-pressure": reasons.DISK_PRESSURE,
+    "node.kubernetes.io/pid-pressure": reasons.PID_PRESSURE,
+    _NO_NETWORK: reasons.NETWORK_UNAVAILABLE,
+}
+"""The reason for each taint. Memory pressure is left out: it keeps off only pods that request nothing."""
+_NETWORK_START: Final = timedelta(minutes=2)
+"""After a join, a wake or its own restart, the network plugin may need this time."""
+
+
+def with_node_that_takes_no_pods(context: ReconcileContext, plan: Plan) -> tuple[Plan, datetime | None]:
+    """Return the plan with NodeUndisturbed for such a Node, and when time alone may change that."""
+    if (node := value_of(context.node)) is None:
+        return plan, None
+    pressure, wake_at = _pressure_on(context, node)
+    found = pressure or plan.disturbed or _foreign_cordon(plan, node)
+    return (plan if found is plan.disturbed else attrs.evolve(plan, disturbed=found)), wake_at
+
+
+def _foreign_cordon(plan: Plan, node: NodeView) -> ConditionState | None:
+    if plan.state is not Presence.JOINED or not node.unschedulable or CORDONED_BY in node.annotations:
+        return None
+    text = (
+        f"Node {node.name} takes no pods: somebody else has cordoned it, and 5-Spot keeps that; "
+        f"to lift it: kubectl uncordon {node.name}"
+    )
+    return ConditionState("False", reasons.FOREIGN_CORDON, text)
+
+
+def _pressure_on(context: ReconcileContext, node: NodeView) -> tuple[ConditionState | None, datetime | None]:
+    if not (node.ready and context.target.up and context.keeps_host):
+        return None, None
+    wake_at = None
+    for taint in (each for each in node.taints if each.key in PRESSURES):
+        starts = (context.loan_began, node.ready_changed_at, instant_or_none(taint.time_added))
+        began = max(
+            (at for at in starts if at is not None and at - context.now <= _NETWORK_START), default=None
+        )
+        if taint.key == _NO_NETWORK and began is not None and context.now < later(began, _NETWORK_START):
+            wake_at = later(began, _NETWORK_START)
+            continue
+        text = f"Node {node.name} takes no pods: Kubernetes has given it the taint {taint.key}"
+        return ConditionState("False", PRESSURES[taint.key], text), None
+    return None, wake_at
