@@ -14,6 +14,7 @@ from fivespot.core.instant import format_instant
 from fivespot.core.protocol.duties import KEEP_AWAKE, UNLOCK
 from fivespot.core.protocol.request import KEEP_REASON, reason_by_hand
 from fivespot.core.tools.simulation.plain_nodes import owner_from_status
+from tests.core.decision.test_judge import gauges
 from tests.support.heartbeats import AWAY, NEVER_LOCKED, THERE, heartbeat
 from tests.support.site.lab import Lab, lab
 from tests.support.site.plain_node import PROGRAM, PlainNode
@@ -236,6 +237,7 @@ def test_hold_does_not_hide_a_desk_that_is_switched_off() -> None:
         assert state(here) == ("Disabled", "NodeNotReady", "False")
         assert here.status()["record"]["reason"] == "NodeNotReady"
         machine = read_machine(here.machine())
+        assert gauges(machine, here.clock.now())["machines_not_joining"] == 1
         assert owner_from_status(machine, here.clock.now()).left_at != here.clock.now()
         here.schedule(active=False)
         await here.rest(60)
