@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from fivespot.cli.fleets import file_options, load_fleet, require_something
+from fivespot.cli.fleets import file_options, load_fleet, require_sound
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.election import lease_options
 from fivespot.cli.options.groups import group_options
@@ -144,7 +144,7 @@ def _from_files(
 ) -> tuple[Fleet, datetime]:
     """Return the selected machines, and the last change of any machine in the files."""
     whole = load_fleet(paths, allowed, selection.scope())
-    require_something(whole, paths)
+    require_sound(whole, paths, "counted")
     try:
         return selection.of(whole), last_write(whole) or present()
     except UnknownMachine as error:

@@ -118,9 +118,8 @@ def test_json_csv_and_library_have_the_same_hours(export: Path) -> None:
 @pytest.mark.parametrize("output", ["table", "csv", "html"])
 def test_text_of_a_user_stays_text(tmp_path: Path, output: str) -> None:
     text, objects = "=1+1\x1b[2J<script>", office()
-    objects[1]["metadata"]["labels"]["room"] = text
     objects[3]["status"]["record"]["months"][-1]["faults"][0]["reason"] = text
-    out = run("history", "-f", written(tmp_path, *objects), "--by", "room", "-o", output).out
+    out = history(written(tmp_path, *objects), "--by", "room", "-o", output)
     harmful = {"table": ["\x1b"], "csv": ["\n=", ",="], "html": ["<script>"]}[output]
     assert ("1+1" in out, [each for each in harmful if each in out]) == (True, [])
 
@@ -138,6 +137,12 @@ def test_text_of_a_user_stays_text(tmp_path: Path, output: str) -> None:
 def test_mistake_is_named(export: Path, options: list[str], status: int, said: str) -> None:
     done = run("history", *options, "-f", export)
     assert (done.status, said in " ".join(done.err.split())) == (status, True), done.err
+
+
+def test_broken_export_is_named_and_gives_no_part_of_the_hours(export: Path) -> None:
+    export.write_text(export.read_text() + "---\na: [\n")
+    done = run("history", "-f", export)
+    assert (done.status, done.out, "fleet.yaml:" in done.err) == (1, "", True)
 
 
 def test_machine_without_a_record_is_named_and_adds_no_hours(tmp_path: Path) -> None:
