@@ -72,7 +72,7 @@ def command(
 
     \b
       5spot history -A                       # the last seven windows of each host
-      5spot history desk-12                  # those of one host, with their causes
+      5spot history desk-12                  # those of one host, with causes
       5spot history --month last --by room   # the hours of each room
       5spot history -A -o html > hours.html  # a page to mail
 

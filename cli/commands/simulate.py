@@ -147,13 +147,12 @@ def command(
         if at is not None:
             instant = instant_of(at, "--at", fleet, display_tz=display_tz)
             echo_remarks(
-                warnings=(*past_warnings(fleet, instant, present()), *unknown_answers(fleet, through=instant))
+                warnings=(*unknown_answers(fleet, through=instant), *past_warnings(fleet, instant, present()))
             )
             with progress("simulating"):
                 print_verdicts(verdicts(fleet, instant), answers(fleet, instant), output, display_tz)
             return
         begin, until = known or time_range(start, end, fleet, display_tz)
-        echo_remarks(warnings=past_warnings(fleet, begin, present()))
         delays = Delays(provision=provision_delay, join=join_delay, remove=remove_delay)
         with nullcontext(()) if script is None else open_script(script) as entries, progress("simulating"):
             events, remarks = _selected_events(read_script(entries, whole, begin), fleet)
@@ -162,6 +161,7 @@ def command(
             text = "-o csv has the phases of machines, and PATH has no machine; -o json has the providers"
             remarks.append(warning(text))
         echo_remarks([*remarks_of(run, display_tz), *remarks])
+        echo_remarks(warnings=past_warnings(fleet, begin, present()))
     if not is_given("output") and sys.stdout and sys.stdout.isatty():
         output = "calendar"
     if output == "calendar":

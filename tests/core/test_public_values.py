@@ -22,6 +22,7 @@ from fivespot.core.decision.observation import ClusterView, ProviderView, StepKi
 from fivespot.core.names import FINALIZER
 from tests.support import builders
 from tests.support.desks import desks, nights
+from tests.support.records import usual_record
 
 START = datetime(2026, 3, 2, 12, tzinfo=UTC)
 LONG = "long " * 2000
@@ -32,6 +33,7 @@ def _results(folder: Path) -> list[object]:
     """Return what each public function returns, for a fleet with many objects and long texts."""
     desks = [builders.scheduled_machine(f"desk-{n}", killIfCommands=["java"]) for n in range(30)]
     desks[0]["metadata"] |= {"finalizers": [FINALIZER], "annotations": {"note": LONG}}
+    desks[0]["status"] = {"record": usual_record(1, START)}
     refused = builders.scheduled_machine("refused", priority=[LONG] * 50)
     dated = builders.time_based(overrides=[{"dates": ["2026-03-04"], "windows": []}])
     documents = [dated, builders.prometheus(), *desks, refused]
@@ -52,6 +54,7 @@ def _results(folder: Path) -> list[object]:
         core.decide(core.Observation(machine=fleet.machines[1].view), START),
         *(core.Policy(), core.Delays(), core.Event("Any", LONG, core.Event("Ready", "").severity)),
         *(core.InvalidSpec("spec", [LONG] * 50, "write less"), core.FivespotError("failed")),
+        core.histories(fleet)[0],
         *(core.Phase.ACTIVE, core.Level.NOTE),
     ]
 

@@ -87,6 +87,7 @@ SINCE_18803D0 = {
     "plain-server": "Active",
     "plain-busy": "Disabled",
 }
+IN_THE_NEXT_RELEASE = {"unreachable": "Pending"}
 ADDED = {
     FIRST: PHASES,
     "16b439c": SINCE_16B439C,
@@ -351,4 +352,4 @@ def test_heartbeat_notice_and_dry_run_still_count() -> None:
 def test_story_for_the_next_release_reaches_every_state() -> None:
     machines = [item for item in run_virtually(stored) if item["kind"] == "ScheduledMachine"]
     phases = {item["metadata"]["name"]: item["status"]["phase"] for item in machines}
-    assert phases == _stored_phases(ORDER[-1])
+    assert phases == _stored_phases(ORDER[-1]) | IN_THE_NEXT_RELEASE

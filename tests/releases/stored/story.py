@@ -53,6 +53,7 @@ MACHINES = {
     "waiting": ("noons", {"reclaim": {"rejoin": "NextWindow"}}),
     "unlocked": ("open", {"reclaim": {"onUnlock": True, "ownerFirst": True}}),
     "short": ("open", JAVA | {"reclaim": {"ownerFirst": True, "keepAwake": True}}),
+    "unreachable": ("open", JAVA | {"kubeconfigSecretRef": {"name": "missing"}}),
     "pending": ("open", {}),
 }
 GAME = {"killIfCommands": [PROGRAM]}
