@@ -75,7 +75,7 @@ def test_request_during_an_outage_has_the_server_time(world: World, way: type[Wa
     world.wait_for_phases(NAMESPACE, {desk: "Active"})
     world.controller.stop()
     before = datetime.now(UTC).replace(microsecond=0)
-    assert ANSWERS[way.name] in reclaim(world, f"request sm/{desk} -n {NAMESPACE}", "5spot:reclaimers")
+    assert "no controller answers" in reclaim(world, f"request sm/{desk} -n {NAMESPACE}", "5spot:reclaimers")
     after = datetime.now(UTC)
     wait_until(lambda: datetime.now(UTC) > after + timedelta(seconds=2), seconds=60, what="a later second")
     world.plane.kubectl("annotate", "node", desk, "example.com/later=true")

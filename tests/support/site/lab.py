@@ -537,6 +537,8 @@ _INSTANT = re.compile(r"\d{4}-\d\d-\d\dT[0-9:.]+Z")
 _REFUSED = re.compile(r"\w+ \S+: https://[0-9.:]+ \[Errno \d+\] Connect call failed \(.*?\)")
 """Each run has another port, and a new controller begins with another request."""
 _TIMES = ("At", "Time", "Deadline", "startedAt", "notBefore", "holdUntil", "deadline")
+_SUMS = ("windows", "months")
+"""The seconds in a record depend on how long a crash has taken."""
 
 
 def _told(value: Any) -> Any:
@@ -544,7 +546,7 @@ def _told(value: Any) -> Any:
         return {
             key: _told(item)
             for key, item in value.items()
-            if key not in _FLEETING and not key.endswith(_TIMES) and item not in (None, {})
+            if key not in _FLEETING and not key.endswith(_TIMES + _SUMS) and item not in (None, {})
         }
     if isinstance(value, list):
         return sorted((_told(item) for item in value), key=repr)
