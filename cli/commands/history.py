@@ -1,7 +1,7 @@
 """`5spot history`: how the offered time of each host was used."""
 
 import asyncio
-from datetime import UTC, datetime
+from datetime import datetime
 from typing import TYPE_CHECKING
 
 import click
@@ -128,7 +128,7 @@ def _print(report: HistoryReport, output: str, *, by_month: bool, is_named: bool
 
 def _month_of(text: str, at: datetime) -> datetime:
     """Return the beginning of the month that --month names."""
-    this = month_of(at.astimezone(UTC))
+    this = month_of(at)
     last = month_before(this)
     kept = {"this": this, "last": last, f"{this:%Y-%m}": this, f"{last:%Y-%m}": last}
     if text not in kept:

@@ -8,7 +8,7 @@ from fivespot.cli.views.page import template_file, template_named
 from fivespot.cli.views.words import moment
 from fivespot.core.api.machine_record import Period
 from fivespot.core.decision.record.sums import WINDOWS
-from fivespot.core.tools.history import is_lost, worst_first
+from fivespot.core.tools.history import is_lost, longest_faults, worst_first
 from fivespot.core.tools.views.history_report import (
     HistoryReport,
     Result,
@@ -37,14 +37,13 @@ def page_of_history(report: HistoryReport) -> str:
     return template_named("history.html").render(
         style=template_file("page.css") + template_file("history.css"),
         report=report,
-        month=month_name(report.month),
+        title="Lent computers",
+        range=month_name(report.month),
         made=moment(report.at, report.timezone, year=True),
         totals=[*_totals(report, sums)],
         sums=sums,
         parts=[(use, name, seconds) for use, name in _USES.items() if (seconds := getattr(sums, use))],
-        faults=[
-            (fault_in_words(it.reason), it.seconds) for it in sorted(sums.faults, key=lambda it: -it.seconds)
-        ],
+        faults=[(fault_in_words(it.reason), it.seconds) for it in longest_faults(sums)],
         first_hosts=hosts[:_OPEN_ROWS],
         other_hosts=hosts[_OPEN_ROWS:],
         results=[*Result],

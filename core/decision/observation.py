@@ -440,7 +440,7 @@ class Observation(DeprecatedObservationFields):
         pods_stopped_at: when pods were deleted apart from the plan (`node/stop_work.py`); None if none were.
         machine_confirmed: whether `capi_machine` was read live for this decision.
         access_lost: why the kubeconfig cannot be read any more, while its connection serves to end the loan.
-        keeps_record: whether to keep `status.record`. None leaves it as it is, and False removes it.
+        keeps_record: True updates `status.record`, False removes it, and None copies the stored one.
         unseen: the time without a controller that the record may not know of yet.
         heartbeat: None if the caller does not measure its age; then each heartbeat counts as new.
     """

@@ -7,11 +7,11 @@ from typing import Final, TypeAlias
 import attrs
 
 from fivespot.core.api import reasons
-from fivespot.core.api.machine_record import Period
+from fivespot.core.api.machine_record import FaultTime, Period
 from fivespot.core.arguments import require
 from fivespot.core.decision.observation import MachineView, Unseen
 from fivespot.core.decision.record.stretches import stretches_since
-from fivespot.core.decision.record.sums import counted, is_sound, month_of, state_of
+from fivespot.core.decision.record.sums import is_sound, month_of, state_of, with_stretches
 from fivespot.core.instant import format_instant, require_aware
 from fivespot.core.text import listed, natural_order
 from fivespot.core.tools.doctor.checks import Diagnosis, Grade
@@ -90,7 +90,7 @@ def history_of(machine: MachineView, at: datetime | None, outage: Unseen | None 
     if record is None or at is None or not is_sound(record):
         return MachineHistory(machine=meta.key, labels=meta.labels)
     now = at.replace(microsecond=0)
-    whole = counted(record, stretches_since(record, machine.status.conditions, now, outage))
+    whole = with_stretches(record, stretches_since(record, machine.status.conditions, now, outage))
     last = whole.windows[-1] if whole.windows else None
     goes_on = last is not None and last.end == whole.counted_until and not last.unwatched
     return MachineHistory(
@@ -108,9 +108,14 @@ def flat(period: Period) -> dict[str, Cell]:
     return {"start": period.start, "end": period.end, **hours, "faults": " ".join(fault_reasons(period))}
 
 
+def longest_faults(period: Period) -> list[FaultTime]:
+    """Return the faults of a period, the longest first."""
+    return sorted(period.faults, key=lambda each: -each.seconds)
+
+
 def fault_reasons(period: Period) -> list[str]:
     """Return the reasons of a period's faults, the longest first."""
-    return [each.reason for each in sorted(period.faults, key=lambda each: -each.seconds)]
+    return [each.reason for each in longest_faults(period)]
 
 
 def is_lost(period: Period) -> bool:

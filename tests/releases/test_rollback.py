@@ -265,7 +265,7 @@ def test_last_release_replaces_unknown_reasons(objects: list[Object], checkout: 
 
 @pytest.mark.quick(0)
 def test_time_under_the_last_release_is_not_counted_as_lent(objects: list[Object], checkout: Path) -> None:
-    """The rollback has left the newer CRD, so a record may stay although nobody keeps it."""
+    """The rollback has left the newer CRD, so a record may stay that no controller updates."""
 
     async def story(clock: VirtualClock) -> None:
         async with rolled_back(objects, checkout, clock, with_crds=False) as here:

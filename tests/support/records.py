@@ -5,7 +5,7 @@ from random import Random
 
 from fivespot.core.api.codec import encode
 from fivespot.core.api.machine_record import MachineRecord, Use
-from fivespot.core.decision.record.sums import State, Stretch, counted
+from fivespot.core.decision.record.sums import State, Stretch, with_stretches
 
 HOUR = timedelta(hours=1)
 LENT, OWNER, OUT = State(Use.LENT), State(Use.OWNER), State(Use.NOT_OFFERED)
@@ -32,7 +32,7 @@ def record_of(nights: list[Night], until: datetime) -> dict:
         for hours, state in [(24 - sum(hours for hours, _ in night), OUT), *night]:
             at += timedelta(seconds=round(hours * 3600))
             stretches.append(Stretch(at, state))
-    return encode(counted(record, stretches))
+    return encode(with_stretches(record, stretches))
 
 
 def usual_record(seed: int, until: datetime) -> dict:

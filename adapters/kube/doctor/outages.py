@@ -58,7 +58,7 @@ async def read_outages(
     except ApiError as error:
         return Outages(unchecked=(not_checked(f"leader (Lease {name})", error),))
     namespaces = {each["metadata"]["namespace"] for each in leases} or {lease_namespace}
-    of_providers = await read_providers(gateway, machines, namespaces)
+    of_providers = await _read_providers(gateway, machines, namespaces)
     no_leader = missing_leader([_state_of(each, "controller") for each in leases])
     return attrs.evolve(
         of_providers,
@@ -68,7 +68,7 @@ async def read_outages(
     )
 
 
-async def read_providers(
+async def _read_providers(
     gateway: Gateway, machines: Sequence[MachineView], namespaces: Collection[str]
 ) -> Outages:
     """Return the providers that have stopped, by the Leases in these namespaces."""

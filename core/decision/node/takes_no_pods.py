@@ -1,4 +1,4 @@
-"""A lent Node on which Kubernetes places no pod, because of a pressure or of a cordon by somebody else."""
+"""A lent Node on which Kubernetes places no pod, because of a pressure taint or a foreign cordon."""
 
 from datetime import datetime, timedelta
 from typing import Final
@@ -8,7 +8,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import value_of
-from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.decision.phase import Presence
 from fivespot.core.decision.plan import ConditionState, Plan
 from fivespot.core.instant import instant_or_none, later
@@ -49,13 +49,16 @@ def _pressure_on(context: ReconcileContext, node: NodeView) -> tuple[ConditionSt
         return None, None
     wake_at = None
     for taint in (each for each in node.taints if each.key in PRESSURES):
-        starts = (context.loan_began, node.ready_changed_at, instant_or_none(taint.time_added))
-        began = max(
-            (at for at in starts if at is not None and at - context.now <= _NETWORK_START), default=None
-        )
-        if taint.key == _NO_NETWORK and began is not None and context.now < later(began, _NETWORK_START):
-            wake_at = later(began, _NETWORK_START)
+        if taint.key == _NO_NETWORK and (due := _network_due_at(context, node, taint)) and context.now < due:
+            wake_at = due
             continue
         text = f"Node {node.name} takes no pods: Kubernetes has given it the taint {taint.key}"
         return ConditionState("False", PRESSURES[taint.key], text), None
     return None, wake_at
+
+
+def _network_due_at(context: ReconcileContext, node: NodeView, taint: FoundTaint) -> datetime | None:
+    """Return when the network plugin should have started. A time far in the future is from a wrong clock."""
+    starts = (context.loan_began, node.ready_changed_at, instant_or_none(taint.time_added))
+    believed = [at for at in starts if at is not None and at - context.now <= _NETWORK_START]
+    return later(max(believed), _NETWORK_START) if believed else None

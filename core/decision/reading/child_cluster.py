@@ -16,7 +16,7 @@ from fivespot.core.protocol.keys import TABLE
 
 _FINISHED = ("Succeeded", "Failed")
 _DEFAULT_GRACE = 30
-_SOON = 300
+_SHORT_GRACE = 300
 
 _NODE_KEYS = frozenset(
     {key.name for key in TABLE}
@@ -112,7 +112,7 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         succeeded=part(document, "status").get("phase") == "Succeeded",
         arrived_at=metadata.created_at if placed else bound_at or metadata.created_at,
         deleting=metadata.deleting,
-        ends_soon=metadata.deleting and isinstance(deletion_grace, int) and deletion_grace <= _SOON,
+        ends_soon=metadata.deleting and isinstance(deletion_grace, int) and deletion_grace <= _SHORT_GRACE,
         grace_seconds=grace if isinstance(grace, int) else _DEFAULT_GRACE,
         claims=tuple([claim for claim in claims if claim]),
     )

@@ -13,8 +13,8 @@ from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, value_of
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS, OWNER_UNSEEN
 from fivespot.core.decision.node.takes_no_pods import PRESSURES
-from fivespot.core.decision.record.stretches import Present, stretches_since
-from fivespot.core.decision.record.sums import State, counted, is_sound
+from fivespot.core.decision.record.stretches import SeenNow, stretches_since
+from fivespot.core.decision.record.sums import State, is_sound, with_stretches
 from fivespot.core.decision.want.override import Override
 from fivespot.core.decision.want.target import offer_of
 from fivespot.core.decision.want.verdict import is_punctual, overdue_at
@@ -31,13 +31,13 @@ _BLOCKS_PODS: Final = frozenset({*PRESSURES.values(), reasons.NODE_OUT_OF_SERVIC
 def next_record(context: ReconcileContext, status: ScheduledMachineStatus) -> MachineRecord:
     """Return the record for a new status that is written anyway. A damaged record starts anew."""
     now, stored = context.now.replace(microsecond=0), context.status.record
-    state = state_in(context, status)
+    state = _state_in(context, status)
     if stored is None or not is_sound(stored):
         stored = MachineRecord(counted_until=now, use=Use.NOT_OFFERED.value)
     elif stored.counted_until < now:
-        present = _present_in(context, state)
+        present = _seen_now(context, state)
         stretches = stretches_since(stored, context.status.conditions, now, context.obs.unseen, present)
-        stored = counted(stored, stretches)
+        stored = with_stretches(stored, stretches)
     elif stored.counted_until > now:
         stored = _after_setback(stored, now)
     due = _offer_changes_at(context, status)
@@ -49,8 +49,8 @@ def next_record(context: ReconcileContext, status: ScheduledMachineStatus) -> Ma
     )
 
 
-def state_in(context: ReconcileContext, status: ScheduledMachineStatus) -> State:
-    """Return what becomes of the host's time from now on."""
+def _state_in(context: ReconcileContext, status: ScheduledMachineStatus) -> State:
+    """Return the use of the host's time from now on."""
     if _override_on(context) is None:
         overdue = overdue_at(context.verdict)
         if overdue is not None and context.now >= overdue and is_punctual(context.machine.intent.schedule):
@@ -109,10 +109,10 @@ def _offer_changes_at(context: ReconcileContext, status: ScheduledMachineStatus)
     )
 
 
-def _present_in(context: ReconcileContext, state: State) -> Present:
+def _seen_now(context: ReconcileContext, state: State) -> SeenNow:
     node, answered_at = value_of(context.node), context.verdict.last_transition
     is_same_loan = context.keeps_host and context.loan_began == context.status.last_scheduled_time
-    return Present(
+    return SeenNow(
         state,
         answered_at=answered_at and answered_at.replace(microsecond=0),
         has_stayed_open=is_same_loan and node is not None and node.ready,

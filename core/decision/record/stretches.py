@@ -24,8 +24,8 @@ _UNKNOWN: Final = State(Use.UNKNOWN)
 _UNWATCHED: Final = State(Use.UNWATCHED)
 
 
-class Present(NamedTuple):
-    """What a controller sees at the end of the time.
+class SeenNow(NamedTuple):
+    """The machine, its provider and its Node in the reconcile that writes the record.
 
     Attributes:
         answered_at: when the provider last changed its answer; None if that is unknown.
@@ -44,7 +44,7 @@ def stretches_since(
     conditions: tuple[Condition, ...],
     now: datetime,
     outage: Unseen | None,
-    present: Present | None = None,
+    present: SeenNow | None = None,
 ) -> Iterator[Stretch]:
     """Yield the stretches from `countedUntil` to `now`. `conditions` were stored with the record."""
     before = state_of(record)
@@ -61,7 +61,7 @@ def stretches_since(
         yield from _watched(record, now, present)
     else:
         yield Stretch(lost_at, before)
-        yield from _unwatched(record, lost_at, now, present or Present(_UNWATCHED))
+        yield from _unwatched(record, lost_at, now, present or SeenNow(_UNWATCHED))
 
 
 def _is_after(at: datetime | None, other: datetime) -> bool:
@@ -88,7 +88,7 @@ def _lost_sight_at(
     return lost_at if now - lost_at > _NO_GAP else None
 
 
-def _watched(record: MachineRecord, now: datetime, present: Present | None) -> Iterator[Stretch]:
+def _watched(record: MachineRecord, now: datetime, present: SeenNow | None) -> Iterator[Stretch]:
     """A window begins and ends with the provider's answer. The write of the status may come later."""
     before, at = state_of(record), present.answered_at if present is not None else None
     if present is None or at is None or not max(record.counted_until, now - OVERDUE) < at < now:
@@ -102,7 +102,7 @@ def _watched(record: MachineRecord, now: datetime, present: Present | None) -> I
 
 
 def _unwatched(
-    record: MachineRecord, lost_at: datetime, now: datetime, present: Present
+    record: MachineRecord, lost_at: datetime, now: datetime, present: SeenNow
 ) -> Iterator[Stretch]:
     """The offer is known until its announced change, and since the provider's last change."""
     before, after, due = state_of(record), present.state, record.offer_changes_at

@@ -65,7 +65,7 @@ def _has_sound_sums(period: Period) -> bool:
     return len(period.faults) <= _MOST_FAULTS and min(sums) >= 0 and max(sums) <= _MOST_SECONDS
 
 
-def counted(record: MachineRecord, stretches: Iterable[Stretch]) -> MachineRecord:
+def with_stretches(record: MachineRecord, stretches: Iterable[Stretch]) -> MachineRecord:
     """Return the record with these stretches in its sums. They begin at `countedUntil`."""
     windows, months, start = list(record.windows), list(record.months), record.counted_until
     for end, state in stretches:
@@ -90,11 +90,6 @@ def month_of(at: datetime) -> datetime:
 def month_before(month: datetime) -> datetime:
     """Return the beginning of the previous month."""
     return month_of(month - timedelta(days=1))
-
-
-def month_after(month: datetime) -> datetime:
-    """Return the beginning of the next month."""
-    return month_of(month + timedelta(days=31))
 
 
 def total(periods: Iterable[Period]) -> Period | None:

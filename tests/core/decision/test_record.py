@@ -11,8 +11,8 @@ from hypothesis import strategies as st
 from fivespot.core.api.common import Condition
 from fivespot.core.api.machine_record import MachineRecord, Period, Use
 from fivespot.core.decision.observation import Unseen
-from fivespot.core.decision.record.stretches import Present, stretches_since
-from fivespot.core.decision.record.sums import State, Stretch, counted, is_sound, total
+from fivespot.core.decision.record.stretches import SeenNow, stretches_since
+from fivespot.core.decision.record.sums import State, Stretch, is_sound, total, with_stretches
 from fivespot.core.zones import zone
 from tests.support.records import ASLEEP, HOUR, LENT, OUT, OWNER
 
@@ -38,7 +38,10 @@ def hours(period: Period) -> dict[str, float]:
 
 def windows(stored, now, outage=None, present=None, conditions=()) -> list[dict[str, float]]:
     return [
-        *map(hours, counted(stored, stretches_since(stored, conditions, at(now), outage, present)).windows)
+        *map(
+            hours,
+            with_stretches(stored, stretches_since(stored, conditions, at(now), outage, present)).windows,
+        )
     ]
 
 
@@ -48,8 +51,8 @@ def test_each_offered_second_has_one_use(steps):
     stretches = [Stretch(end, state) for end, (_, state) in zip([*ends][1:], steps, strict=True)]
     stepwise = first = record(OUT, since=at(24 * 20))
     for stretch in stretches:
-        stepwise = counted(stepwise, [stretch])
-    assert stepwise == counted(first, stretches)
+        stepwise = with_stretches(stepwise, [stretch])
+    assert stepwise == with_stretches(first, stretches)
     assert all(each.offered == (each.end - each.start).total_seconds() for each in stepwise.windows)
     for use, states in (("lent", [LENT]), ("fault", [ASLEEP]), ("offered", [LENT, OWNER, ASLEEP])):
         expected = sum(seconds for seconds, state in steps if state in states)
@@ -58,13 +61,13 @@ def test_each_offered_second_has_one_use(steps):
 
 def test_only_seven_windows_stay_and_the_month_has_all():
     nights = (Stretch(at(12 * n), LENT if n % 2 else OUT) for n in range(1, 21))
-    found = counted(record(OUT), nights)
+    found = with_stretches(record(OUT), nights)
     assert (len(found.windows), found.windows[-1].start, total(found.months).lent) == (7, at(216), 120 * 3600)
 
 
 def test_window_that_never_ends_is_split_into_two_months():
     now = datetime(2027, 3, 2, 12, tzinfo=UTC)
-    found = counted(record(LENT), stretches_since(record(LENT), (), now, None))
+    found = with_stretches(record(LENT), stretches_since(record(LENT), (), now, None))
     assert [(each.start, each.end) for each in found.windows] == [(EVENING, now)]
     assert [(each.start.month, hours(each)) for each in found.months] == [
         (2, {"lent": 28 * 24}),
@@ -76,34 +79,34 @@ def test_night_of_a_change_of_the_clocks_has_its_real_hours():
     start, end = (
         datetime(2026, 3, day, hour, tzinfo=zone("Europe/Berlin")) for day, hour in ((28, 19), (29, 7))
     )
-    found = counted(record(LENT, since=start.astimezone(UTC)), [Stretch(end.astimezone(UTC), LENT)])
+    found = with_stretches(record(LENT, since=start.astimezone(UTC)), [Stretch(end.astimezone(UTC), LENT)])
     assert hours(found.windows[0]) == {"lent": 11}
 
 
-OPEN = Present(LENT, has_stayed_open=True)
+OPEN = SeenNow(LENT, has_stayed_open=True)
 OUTAGES = {
-    "a new leader": (OWNER, 12, 2, Unseen(at(2) - timedelta(seconds=20)), Present(LENT), [{"owner": 2}]),
+    "a new leader": (OWNER, 12, 2, Unseen(at(2) - timedelta(seconds=20)), SeenNow(LENT), [{"owner": 2}]),
     "open before and after": (LENT, 12, 5, Unseen(at(1)), OPEN, [{"lent": 5}]),
-    "asleep afterwards": (LENT, 12, 5, Unseen(at(1)), Present(ASLEEP), [{"lent": 1, "unknown": 4}]),
+    "asleep afterwards": (LENT, 12, 5, Unseen(at(1)), SeenNow(ASLEEP), [{"lent": 1, "unknown": 4}]),
     "asleep in between": (
         LENT, 12, 5, Unseen(at(1)), OPEN._replace(ready_changed_at=at(2)), [{"lent": 1, "unknown": 4}]
     ),
     "found awake again": (LENT, 12, 5, Unseen(at(1), at(3), at(2)), OPEN, [{"lent": 3, "unknown": 2}]),
-    "no election": (OWNER, 12, 5, Unseen(None), Present(LENT), [{"unknown": 5}]),
-    "found as it was": (ASLEEP, 12, 5, Unseen(at(1), at(3)), Present(LENT), [{"fault": 3, "unknown": 2}]),
-    "found open": (LENT, 12, 5, Unseen(at(1), at(3)), Present(OWNER), [{"lent": 5}]),
-    "past the end": (LENT, 12, 14, Unseen(at(1)), Present(OUT, at(12), has_stayed_open=True), [{"lent": 12}]),
-    "past the start": (OUT, 2, 5, Unseen(at(1)), Present(LENT, at(2)), [{"unknown": 3}]),
-    "between two windows": (OUT, 12, 5, Unseen(at(1)), Present(OUT, at(-1)), []),
-    "a whole window": (OUT, 2, 20, Unseen(at(1)), Present(OUT, at(14)), [{"unwatched": 12}]),
-    "also the provider": (OUT, 2, 20, Unseen(at(1)), Present(OUT, at(-10)), [{"unwatched": 18}]),
+    "no election": (OWNER, 12, 5, Unseen(None), SeenNow(LENT), [{"unknown": 5}]),
+    "still asleep": (ASLEEP, 12, 5, Unseen(at(1), at(3)), SeenNow(LENT), [{"fault": 3, "unknown": 2}]),
+    "found open": (LENT, 12, 5, Unseen(at(1), at(3)), SeenNow(OWNER), [{"lent": 5}]),
+    "past the end": (LENT, 12, 14, Unseen(at(1)), SeenNow(OUT, at(12), has_stayed_open=True), [{"lent": 12}]),
+    "past the start": (OUT, 2, 5, Unseen(at(1)), SeenNow(LENT, at(2)), [{"unknown": 3}]),
+    "between two windows": (OUT, 12, 5, Unseen(at(1)), SeenNow(OUT, at(-1)), []),
+    "a whole window": (OUT, 2, 20, Unseen(at(1)), SeenNow(OUT, at(14)), [{"unwatched": 12}]),
+    "also the provider": (OUT, 2, 20, Unseen(at(1)), SeenNow(OUT, at(-10)), [{"unwatched": 18}]),
     "until the next night": (
-        LENT, 12, 25, Unseen(at(1)), Present(LENT, at(24), has_stayed_open=True),
+        LENT, 12, 25, Unseen(at(1)), SeenNow(LENT, at(24), has_stayed_open=True),
         [{"lent": 12}, {"unwatched": 12}, {"lent": 1}],
     ),
-    "an edited schedule": (LENT, 12, 5, Unseen(at(1)), Present(OUT, at(3)), [{"lent": 1}, {"unwatched": 2}]),
-    "an override": (OUT, None, 5, Unseen(at(1)), Present(LENT), [{"unwatched": 4}]),
-    "a frozen process": (OWNER, 12, 20, None, Present(OUT, at(12)), [{"owner": 12}]),
+    "an edited schedule": (LENT, 12, 5, Unseen(at(1)), SeenNow(OUT, at(3)), [{"lent": 1}, {"unwatched": 2}]),
+    "an override": (OUT, None, 5, Unseen(at(1)), SeenNow(LENT), [{"unwatched": 4}]),
+    "a frozen process": (OWNER, 12, 20, None, SeenNow(OUT, at(12)), [{"owner": 12}]),
     "read without a leader": (
         LENT, 12, 20, Unseen(at(1)), None, [{"lent": 1, "unknown": 11}, {"unwatched": 8}]
     ),
@@ -120,18 +123,18 @@ def test_time_without_a_controller_is_neither_lent_nor_lost(case):
 
 def test_window_follows_the_provider_and_not_the_write():
     late = 2 + 1 / 60
-    (opening,) = counted(
-        record(OUT), stretches_since(record(OUT), (), at(late), None, Present(LENT, at(2)))
+    (opening,) = with_stretches(
+        record(OUT), stretches_since(record(OUT), (), at(late), None, SeenNow(LENT, at(2)))
     ).windows
     assert (opening.start, opening.joining) == (at(2), 60)
-    assert windows(record(LENT), late, None, Present(OUT, at(2))) == [{"lent": 2}]
+    assert windows(record(LENT), late, None, SeenNow(OUT, at(2))) == [{"lent": 2}]
 
 
 def test_status_of_an_earlier_release_makes_its_time_unknown():
     changed = Condition(type="Ready", status="True", reason="x", message="", last_transition_time=at(3))
-    assert windows(record(OWNER, due=12), 5, None, Present(LENT), (changed,)) == [{"unknown": 5}]
+    assert windows(record(OWNER, due=12), 5, None, SeenNow(LENT), (changed,)) == [{"unknown": 5}]
     of_another = attrs.evolve(changed, type="example.com/Checked")
-    assert windows(record(OWNER, due=12), 5, None, Present(LENT), (of_another,)) == [{"owner": 5}]
+    assert windows(record(OWNER, due=12), 5, None, SeenNow(LENT), (of_another,)) == [{"owner": 5}]
 
 
 @pytest.mark.parametrize(

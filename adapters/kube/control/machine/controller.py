@@ -117,7 +117,8 @@ class MachineController:
     async def run(self, won: Callable[[], Awaitable[object]]) -> None:
         """Start the watches, wait until `won()` returns, then reconcile until `stop` is called.
 
-        `won` may return when the previous leader has ended. The records count the time since then as unknown.
+        If `won()` returns an instant, it is the previous leader's last renewal of the Lease. The records
+        count the time since then as unknown.
 
         Raises:
             LeadershipLost: this process may not write any more.
