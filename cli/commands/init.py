@@ -6,11 +6,11 @@ from typing import BinaryIO
 import attrs
 import click
 
-from fivespot.cli.commands import init_options
-from fivespot.cli.commands.init_nodes import print_machines
-from fivespot.cli.commands.init_pattern import Wish, built_in_pattern, file_pattern
-from fivespot.cli.commands.init_sheet import print_rows
 from fivespot.cli.fleets import PATH, kustomize_option
+from fivespot.cli.init import options
+from fivespot.cli.init.nodes import print_machines
+from fivespot.cli.init.pattern import Wish, built_in_pattern, file_pattern
+from fivespot.cli.init.sheet import print_rows
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import SPAN, ZONE
@@ -26,7 +26,7 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
 
 
 @click.command("init")
-@click.argument("sheet", type=init_options.SheetFile("rb"), metavar="[SHEET]", required=False)
+@click.argument("sheet", type=options.SheetFile("rb"), metavar="[SHEET]", required=False)
 @click.option(
     "--nodes",
     multiple=True,
@@ -42,11 +42,11 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
     help="With --nodes: a program that gives the host back. May be repeated.  "
     "[default: those of --like; else none]",
 )
-@init_options.trigger_options
+@options.trigger_options
 @click.option(
     "--on-load",
     metavar="CORES",
-    callback=init_options.cores,
+    callback=options.cores,
     help="With --nodes: give the host back when its users' programs use more than this many cores, such as "
     "500m. Needs --away-for, and sets ownerFirst.  [default: that of --like; else no]",
 )
@@ -54,7 +54,7 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
     "--away-for",
     type=SPAN,
     metavar="DURATION",
-    callback=init_options.away_for,
+    callback=options.away_for,
     help="With --nodes: lend a host only when its owner has been away for this long, such as 10m, also after "
     "a reclaim. Needs --program, --on-unlock or --on-load.  "
     "[default: that of --like; else do not wait]",
@@ -80,7 +80,7 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
 @click.option(
     "--rejoin",
     metavar="WHEN",
-    callback=init_options.rejoin,
+    callback=options.rejoin,
     help="When a reclaimed machine is lent again: next-window, or after a time such as 2h.  "
     "[default: that of --like; else when a person releases it, or by --away-for]",
 )
@@ -136,7 +136,7 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
     "mapped",
     multiple=True,
     metavar="COLUMN=HEADING",
-    callback=init_options.mapping,
+    callback=options.mapping,
     help="Read a column from another heading, such as 'name=Asset Tag'. An unknown column becomes a label. "
     "May be repeated.  [default: none]",
 )
@@ -148,14 +148,14 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
 @click.option(
     "--reserve-memory",
     metavar="SIZE",
-    callback=init_options.size,
+    callback=options.size,
     help="Memory that the kubelet keeps for the owner, such as 8Gi; less than the smallest host has.  "
     "[default: that of --like; else none]",
 )
 @click.option(
     "--reserve-disk",
     metavar="SIZE",
-    callback=init_options.size,
+    callback=options.size,
     help="The same for the kubelet's disk, such as 50Gi.  [default: that of --like; else none]",
 )
 @group_options
@@ -218,7 +218,7 @@ def command(
 
     Exit status: 1 if a row or a name is wrong, or if there is nothing to print.
     """  # noqa: D301 - \b is click's mark for a block
-    init_options.require_one_source(sheet, nodes)
+    options.require_one_source(sheet, nodes)
     if like is not None and (timezone or k0s_version):
         raise click.UsageError(
             "--like takes the schedule and the version from its file; remove --timezone and --k0s-version"

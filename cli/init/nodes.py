@@ -7,8 +7,8 @@ from typing import TYPE_CHECKING, Final
 import attrs
 import click
 
-from fivespot.cli.commands.init_options import require_agent
-from fivespot.cli.commands.init_pattern import Wish
+from fivespot.cli.init.options import require_agent
+from fivespot.cli.init.pattern import Wish
 from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.output import echo_manifests, echo_remarks
 from fivespot.cli.terminal import progress

@@ -10,9 +10,9 @@ import click
 from click.core import ParameterSource
 
 from fivespot.adapters.streams import output_is_file
-from fivespot.cli.commands.init_options import require_agent
-from fivespot.cli.commands.init_pattern import Wish
 from fivespot.cli.fleets import require_no_problems
+from fivespot.cli.init.options import require_agent
+from fivespot.cli.init.pattern import Wish
 from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.output import echo_manifests, echo_remarks
 from fivespot.cli.terminal import progress
