@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import stat
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from typing import Any, TextIO
@@ -51,14 +50,6 @@ def escaped_streams(before_write: Callable[[TextIO], None] = lambda _: None) -> 
 def drop_output() -> None:
     """Redirect standard output to /dev/null, so that Python's flush at exit does not fail again."""
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-
-
-def output_is_file() -> bool:
-    """Return whether standard output goes to a file, as after `> fleet.yaml`."""
-    try:
-        return sys.stdout is not None and stat.S_ISREG(os.fstat(sys.stdout.fileno()).st_mode)
-    except OSError:
-        return False
 
 
 def lay_out(stream: Any, layout: Callable[[str], str]) -> None:

@@ -9,7 +9,7 @@ import click
 from fivespot.cli.fleets import PATH, kustomize_option
 from fivespot.cli.init import options
 from fivespot.cli.init.nodes import print_machines
-from fivespot.cli.init.pattern import Wish, built_in_pattern, file_pattern
+from fivespot.cli.init.pattern import Wish, built_in_pattern, file_pattern, with_programs
 from fivespot.cli.init.sheet import print_rows
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.groups import group_options
@@ -22,6 +22,7 @@ from fivespot.core.text import warning
 from fivespot.core.tools.inventory.pattern import for_cluster, with_schedule_name, with_value
 from fivespot.core.tools.inventory.reclaim import with_reclaim
 from fivespot.core.tools.inventory.reservation import DISK, MEMORY, with_reservation
+from fivespot.core.tools.inventory.stock_schedule import StockSchedule
 from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
 
 
@@ -39,7 +40,8 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
     "programs",
     multiple=True,
     metavar="NAME",
-    help="With --nodes: a program that gives the host back. May be repeated.  "
+    help="For plain Nodes: a program that gives the host back. May be repeated. The column programs adds "
+    "to these.  "
     "[default: those of --like; else none]",
 )
 @options.trigger_options
@@ -47,16 +49,16 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
     "--on-load",
     metavar="CORES",
     callback=options.cores,
-    help="With --nodes: give the host back when its users' programs use more than this many cores, such as "
-    "500m. Needs --away-for, and sets ownerFirst.  [default: that of --like; else no]",
+    help="For plain Nodes: give the host back when its users' programs use more than this many cores, "
+    "such as 500m. Needs --away-for, and sets ownerFirst.  [default: that of --like; else no]",
 )
 @click.option(
     "--away-for",
     type=SPAN,
     metavar="DURATION",
     callback=options.away_for,
-    help="With --nodes: lend a host only when its owner has been away for this long, such as 10m, also after "
-    "a reclaim. Needs --program, --on-unlock or --on-load.  "
+    help="For plain Nodes: lend a host only when its owner has been away for this long, such as 10m, "
+    "also after a reclaim. Needs --program, --on-unlock or --on-load.  "
     "[default: that of --like; else do not wait]",
 )
 @click.option(
@@ -68,7 +70,7 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
 @click.option(
     "--wake-up",
     is_flag=True,
-    help="With --nodes: let a sleeping host wake itself for each window of its schedule. "
+    help="For plain Nodes: let a sleeping host wake itself for each window of its schedule. "
     "Includes --keep-awake.  [default: that of --like; else no]",
 )
 @click.option(
@@ -87,28 +89,29 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
 @click.option(
     "--overwrite",
     is_flag=True,
-    help="Also print the schedules and machines that would replace those of the cluster. Use it for a file "
-    "in Git. With SHEET, no cluster is read then.  [default: leave them out]",
+    help="With --nodes: also print the machines that would change those of the cluster, as a sheet does. "
+    "Print also if the cluster cannot be read.  [default: only add machines]",
 )
 @click.option(
     "--cluster",
     "cluster_name",
     type=OBJECT,
-    help="The Cluster that the hosts join.  [default: that of --like; else required with SHEET]",
+    help="The Cluster that the hosts of SHEET join through Cluster API.  "
+    "[default: that of --like; else the hosts are plain Nodes]",
 )
 @click.option(
     "--namespace",
     "-n",
     type=NAMESPACE,
     help="The namespace of the machines, and of that Cluster.  "
-    "[default: that of --like; else none, or with --nodes that of the context]",
+    "[default: that of --like; else none, or for plain Nodes that of the context]",
 )
 @click.option(
     "--like",
     type=PATH,
     metavar="FILE",
-    help="Copy the first machine of this file, and its schedules there.  [default: k0smotron over SSH, "
-    "at night and at weekends]",
+    help="Copy the first machine of this file, and its schedules there.  "
+    "[default: lend at night and at weekends; with --cluster, through k0smotron over SSH]",
 )
 @click.option(
     "--timezone", type=ZONE, help="Time zone of the schedule; not with --like.  [default: this computer's]"
@@ -117,7 +120,8 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
     "--schedule",
     type=OBJECT,
     metavar="NAME",
-    help="The name of the schedule.  [default: that of --like; else out-of-hours]",
+    help="The schedule that the machines follow. If the cluster lacks it, the output has one of this name.  "
+    "[default: that of --like; else out-of-hours]",
 )
 @click.option(
     "--k0s-version",
@@ -129,7 +133,8 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
     "label_columns",
     multiple=True,
     metavar="COLUMN",
-    help="Make this column a label of the machines, for `-l floor=2`. May be repeated.  [default: none]",
+    help="Make this column a label of the machines, for `-l floor=2`. Without such a column, copy this label "
+    "from plain Nodes. May be repeated.  [default: the column room of plain Nodes]",
 )
 @click.option(
     "--column",
@@ -190,26 +195,31 @@ def command(
 ) -> None:
     """Print a schedule, and a machine for each row of a sheet, or for each Node of --nodes.
 
-    SHEET is a CSV file, or - for standard input. It needs the columns name and address, or their
-    headings in an export of NetBox, Active Directory or Snipe-IT. These are optional:
+    SHEET is a CSV file, or - for standard input. It lists Nodes of your cluster in the column
+    node, or name. With --cluster, it lists hosts that join through Cluster API, and needs the
+    columns name and address. Exports of NetBox, Active Directory and Snipe-IT need no editing.
+    A row that begins with # is left out. These columns are optional:
 
     \b
-      namespace   instead of --namespace
-      labels      such as floor=2; team=rates
       programs    that give the host back, such as java; blender
+      room        of a plain Node; it becomes a label
+      labels      such as floor=2; team=rates
+      namespace   instead of --namespace
       priority    machines with a higher one go first
-      port        of SSH; 22
-      ssh_user    root; another user needs sudo without a password
-      ssh_secret  the Secret with the private key; CLUSTER-ssh
+      port        with --cluster: of SSH; 22
+      ssh_user    with --cluster: root, or a user with sudo without a password
+      ssh_secret  with --cluster: the Secret with the private key; CLUSTER-ssh
 
-    A row that begins with # is left out.
+    The command prints every row, and only reads the cluster. Warnings name what an apply
+    would replace or duplicate there. If the cluster has a schedule of that name, the machines
+    follow it, and it stays as it is; only those of --like replace one. To keep a fleet:
 
-    The command only reads the cluster, and leaves out what would replace a schedule or a
-    machine there. A sheet also works without a cluster; then all objects are printed.
-    `> FILE` gets all objects, too, if the cluster has a machine of the sheet already.
-    Warnings then name what an apply of the file replaces.
+    \b
+      5spot init desks.csv --on-unlock --away-for 5m > fleet.yaml
+      5spot diff fleet.yaml
+      kubectl apply -f fleet.yaml
 
-    With --nodes, the hosts are plain Nodes, and need no Cluster API. Standard error names
+    --nodes only adds machines, unless you give --overwrite. For plain Nodes, standard error names
     the pods that 5-Spot will evict, and the command by which the Nodes consent to be lent.
 
     \b
@@ -224,11 +234,11 @@ def command(
             "--like takes the schedule and the version from its file; remove --timezone and --k0s-version"
         )
     if like is not None:
-        pattern, notes = file_pattern(like, allowed, for_nodes=sheet is None)
-    elif sheet is not None and cluster_name is None:
-        raise click.UsageError("--cluster is missing: 5spot init hosts.csv --cluster NAME")
+        for_nodes = None if sheet is not None and cluster_name is None else sheet is None
+        pattern, notes = file_pattern(like, allowed, for_nodes=for_nodes)
     else:
         pattern, notes = built_in_pattern(cluster_name, timezone, k0s_version)
+    options.require_one_way(pattern)
     if cluster_name is not None:
         before, pattern = pattern.machine["spec"], for_cluster(pattern, cluster_name)
         lost = before.keys() - pattern.machine["spec"].keys()
@@ -251,16 +261,20 @@ def command(
     if sizes := {name: size for name, size in ((MEMORY, reserve_memory), (DISK, reserve_disk)) if size}:
         pattern = attrs.evolve(pattern, machine=with_reservation(pattern.machine, sizes))
     notes += taint_notes(pattern.machine)
-    may_rename = bool(timezone) and schedule is None
+    if secret := pattern.is_plain and pattern.machine["spec"].get("kubeconfigSecretRef"):
+        notes.append(f"the Nodes must be those of the cluster in Secret {secret['name']}")
+    stock = StockSchedule(has_name=schedule is not None, has_zone=timezone is not None)
     wish = Wish(
         pattern=pattern,
         notes=notes,
-        may_rename=may_rename,
+        stock=stock if like is None else None,
+        programs=[*dict.fromkeys(programs)],
+        labels=label_columns,
         overwrite=overwrite,
         allowed=allowed,
         output=output,
     )
     if sheet is None:
-        print_machines(wish, cluster, nodes, programs)
+        print_machines(with_programs(wish), cluster, nodes)
     else:
-        print_rows(wish, cluster, sheet, label_columns, mapped)
+        print_rows(with_programs(wish), cluster, sheet, mapped)

@@ -1,6 +1,6 @@
 """`5spot init`: the values of its options, and which options go together."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from datetime import timedelta
 from pathlib import Path
 from typing import IO, Any, BinaryIO, Final
@@ -20,17 +20,16 @@ from fivespot.core.tools.inventory.sheet import column_name
 
 _ONLY_WITH_SHEET: Final = {
     "cluster_name": "--context chooses the cluster of the Nodes",
-    **dict.fromkeys(("label_columns", "mapped"), "Nodes have no columns"),
-    **dict.fromkeys(
-        ("k0s_version", "reserve_memory", "reserve_disk"),
-        "5-Spot does not install the kubelet of such a Node",
-    ),
+    "mapped": "Nodes have no columns",
 }
-_ONLY_WITH_NODES: Final = {
-    "programs": "a sheet has the column programs",
-    "away_for": "with Cluster API, no agent can report between two loans; use --nodes, or --rejoin instead",
-    "on_load": "it needs --away-for, and so a plain Node; use --nodes",
-    "wake_up": "with Cluster API, no agent can set a timer between two loans; use --nodes, or --keep-awake",
+_ONLY_WITH_CLUSTER_API: Final = dict.fromkeys(
+    ("k0s_version", "reserve_memory", "reserve_disk"), "5-Spot does not install the kubelet of such a Node"
+)
+_ONLY_WITH_PLAIN_NODES: Final = {
+    "programs": "the sheet has the column programs",
+    "away_for": "no agent can report between two loans; use plain Nodes, or --rejoin instead",
+    "on_load": "it needs --away-for, and so a plain Node",
+    "wake_up": "no agent can set a timer between two loans; use plain Nodes, or --keep-awake",
 }
 
 
@@ -100,13 +99,25 @@ def mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[s
 
 
 def require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
-    """Refuse SHEET with --nodes, neither of them, and the options of the one that is not given."""
+    """Refuse SHEET with --nodes, neither of them, and with --nodes the options of a sheet."""
     if (sheet is None) == (not nodes):
         raise click.UsageError(f"give SHEET or --nodes NAME{'' if sheet is None else ', but not both'}")
     for text in nodes:
         if not names_in(text):
             checked_selector(text, "--nodes")
-    refused, source = (_ONLY_WITH_SHEET, "--nodes") if nodes else (_ONLY_WITH_NODES, "SHEET")
+    if nodes:
+        _refuse(_ONLY_WITH_SHEET | _ONLY_WITH_CLUSTER_API, "--nodes")
+
+
+def require_one_way(pattern: FleetPattern) -> None:
+    """Refuse the options of the other way of lending."""
+    if pattern.is_plain:
+        _refuse(_ONLY_WITH_CLUSTER_API, "plain Nodes, which a sheet lists without --cluster")
+    else:
+        _refuse(_ONLY_WITH_PLAIN_NODES, "Cluster API")
+
+
+def _refuse(refused: Mapping[str, str], source: str) -> None:
     context = click.get_current_context()
     for option in context.command.params:
         name = option.name or ""

@@ -11,9 +11,11 @@ import click
 from fivespot.cli.fleets import load_documents, require_sound
 from fivespot.core import zones
 from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.errors import shown
 from fivespot.core.names import MACHINE_KIND
 from fivespot.core.text import listed, warning
 from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.inventory.nodes import program_mistake
 from fivespot.core.tools.inventory.pattern import (
     FleetPattern,
     default_pattern,
@@ -22,6 +24,7 @@ from fivespot.core.tools.inventory.pattern import (
     with_value,
     without_state,
 )
+from fivespot.core.tools.inventory.stock_schedule import StockSchedule
 
 _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0s\.[0-9]+")
 
@@ -32,12 +35,16 @@ class Wish:
 
     Attributes:
         notes: about the pattern. The first one describes its schedule.
-        may_rename: whether the user has named the time zone, but not the schedule.
+        stock: None if the schedules are those of `--like`.
+        programs: those of `--program`.
+        labels: the columns or keys of `--label`.
     """
 
     pattern: FleetPattern
     notes: Sequence[str]
-    may_rename: bool
+    stock: StockSchedule | None
+    programs: Sequence[str]
+    labels: Sequence[str]
     overwrite: bool
     allowed: AllowedGroups
     output: str
@@ -74,7 +81,9 @@ def _local_zone() -> str | None:
     return name if name in zones.names() else None
 
 
-def file_pattern(path: str, allowed: AllowedGroups, *, for_nodes: bool) -> tuple[FleetPattern, list[str]]:
+def file_pattern(
+    path: str, allowed: AllowedGroups, *, for_nodes: bool | None
+) -> tuple[FleetPattern, list[str]]:
     """Return the pattern of a file, and what the copies do not get."""
     documents, problems = load_documents([path])
     fleet = Fleet.from_documents(documents, problems, allowed)
@@ -103,3 +112,17 @@ def file_pattern(path: str, allowed: AllowedGroups, *, for_nodes: bool) -> tuple
             warning(f"the machines of {path} differ in {listed(unshared, 20)}; the copies follow {name}")
         )
     return pattern, notes
+
+
+def with_programs(wish: Wish) -> Wish:
+    """Return the wish with the programs of `--program` in its pattern."""
+    if not wish.programs:
+        return wish
+    before = wish.pattern.machine["spec"].get("killIfCommands") or ()
+    machine = with_value(wish.pattern.machine, "spec.killIfCommands", list(wish.programs))
+    if (mistake := program_mistake(machine, wish.allowed)) is not None:
+        raise click.BadParameter(f"{shown(mistake.value)}: {mistake.text}", param_hint="'--program'")
+    notes = list(wish.notes)
+    if lost := [it for it in before if it not in wish.programs]:
+        notes.append(warning(f"--program replaces these programs of --like: {', '.join(lost)}"))
+    return attrs.evolve(wish, pattern=attrs.evolve(wish.pattern, machine=machine), notes=notes)

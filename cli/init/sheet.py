@@ -1,152 +1,174 @@
 """`5spot init SHEET`: the machines for the rows of a spreadsheet."""
 
-import asyncio
-import os
 from collections.abc import Mapping, Sequence
 from typing import BinaryIO, Final
 
 import attrs
 import click
-from click.core import ParameterSource
 
-from fivespot.adapters.streams import output_is_file
 from fivespot.cli.fleets import require_no_problems
+from fivespot.cli.init.cluster import ClusterReading, read_cluster
 from fivespot.cli.init.options import require_agent
 from fivespot.cli.init.pattern import Wish
 from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.output import echo_manifests, echo_remarks
 from fivespot.cli.terminal import progress
-from fivespot.core.errors import FivespotError
-from fivespot.core.text import counted, listed, one_line, warning
-from fivespot.core.tools.fleet import DEFAULT_NAMESPACE
-from fivespot.core.tools.inventory.columns import COLUMNS
-from fivespot.core.tools.inventory.existing import INCOMPLETE, UNCHECKED, Existing, Manifest
+from fivespot.core.names import MACHINE_KIND
+from fivespot.core.text import counted, listed, warning
+from fivespot.core.tools.inventory.columns import (
+    ADDRESS_HEADINGS,
+    CLUSTER_API_SHEET,
+    NODE_HEADINGS,
+    PLAIN_NODE_SHEET,
+)
+from fivespot.core.tools.inventory.existing import Manifest, Output, host_of
 from fivespot.core.tools.inventory.headings import column_notes
 from fivespot.core.tools.inventory.labels import inherited_columns, without_own_labels
-from fivespot.core.tools.inventory.manifests import manifests_of
-from fivespot.core.tools.inventory.namespaces import sheet_addition
+from fivespot.core.tools.inventory.manifests import manifests_of, node_problems
+from fivespot.core.tools.inventory.node_notes import consent_notes, drain_notes, unchecked_notes
+from fivespot.core.tools.inventory.nodes import with_node_labels
 from fivespot.core.tools.inventory.notes import cell_notes, line_notes, replacement_notes, unprotected_notes
-from fivespot.core.tools.inventory.pattern import FleetPattern
-from fivespot.core.tools.inventory.reclaim import agent_note, owner_first_notes
+from fivespot.core.tools.inventory.pattern import FleetPattern, with_value
+from fivespot.core.tools.inventory.reclaim import (
+    agent_note,
+    owner_first_notes,
+    plain_node_notes,
+    waits_for_owner,
+)
 from fivespot.core.tools.inventory.sheet import MAX_BYTES, Sheet, column_name, filled_columns, read_sheet
 from fivespot.core.tools.inventory.spelling import label_key
+from fivespot.core.tools.inventory.update import update
 from fivespot.core.tools.linting.reservation import reserves_memory
+from fivespot.core.tools.remarks import grouped
 
-_ANSWER_SECONDS: Final = 5
-"""The wait for the first answer of a cluster that no option names. A sheet needs no cluster."""
-_REPLACES: Final = (
-    "an apply replaces schedules and machines of the same names; preview it with `5spot diff FILE`"
-)
-_IN_FILE: Final = (
-    "# Incomplete: 5spot init has left out objects to keep those of the cluster. For Git, add --overwrite."
-)
+_ROOM: Final = "room"
+"""In a sheet of plain Nodes, this column is a label without `--label`."""
 
 
-@attrs.define
-class _Reading:
-    """What could be read of a cluster: objects by the namespace of a manifest, and the default namespace."""
-
-    existing: dict[str | None, Existing] = attrs.field(factory=dict)
-    namespace: str = DEFAULT_NAMESPACE
-    notes: list[str] = attrs.field(factory=list)
-
-
-def print_rows(
-    wish: Wish,
-    cluster: ClusterAccess,
-    sheet: BinaryIO,
-    label_columns: Sequence[str],
-    mapped: Mapping[str, str],
-) -> None:
-    """Print the manifests for the rows of a sheet, and on standard error what they lack."""
-    manifests, notes = _manifests(wish, sheet, label_columns, mapped)
-    namespaces = [*dict.fromkeys(it["metadata"].get("namespace") for it in manifests)]
-    read = _Reading(notes=[_REPLACES]) if wish.overwrite else _read(cluster, namespaces, wish.pattern)
-    found = sheet_addition(
-        manifests, read.existing, read.namespace, may_rename=wish.may_rename, to_file=output_is_file()
-    )
-    heading, (schedule, *of_pattern) = counted(len(found.machines), "machine"), wish.notes
+def print_rows(wish: Wish, cluster: ClusterAccess, file: BinaryIO, mapped: Mapping[str, str]) -> None:
+    """Print the manifests for all rows of a sheet, and on standard error what an apply of them does."""
+    sheet, labels = _read(wish, file, mapped)
+    manifests, notes = _manifests(wish, sheet, labels, file.name)
+    read = read_cluster(cluster, wish, [it for it in manifests if it["kind"] == MACHINE_KIND])
+    if read.nodes is not None:
+        require_no_problems([*node_problems(sheet.rows, read.nodes, read.lent, file.name)], "printed")
+    if wish.pattern.is_plain:
+        of_nodes = [key for key in wish.labels if column_name(key) not in labels]
+        manifests, of_labels = _with_node_labels(manifests, of_nodes, read)
+        notes += of_labels
+    found = update(manifests, read.existing, read.namespace, wish.stock)
+    if wish.pattern.is_plain:
+        found = _in_namespaces(found, read.namespace)
+        notes += _node_notes(found.machines, read, wish.pattern)
+    heading = counted(len(found.machines), "machine")
     with progress(f"writing {heading}"):
-        # The reviewer of a generated file does not see standard error.
-        if INCOMPLETE in found.notes and wish.output == "yaml":
-            click.echo(_IN_FILE)
         echo_manifests([*found.providers, *found.machines], wish.output)
-    if found.machines and not found.follows_stored:
+    schedule, *of_pattern = wish.notes
+    if not found.follows_stored:
         heading += f" {schedule}"
     echo_remarks([heading, *found.notes, *read.notes, *of_pattern, *notes])
 
 
+def _read(wish: Wish, file: BinaryIO, mapped: Mapping[str, str]) -> tuple[Sheet, list[str]]:
+    """Return the sheet, and its columns that become labels."""
+    pattern = wish.pattern
+    kind = PLAIN_NODE_SHEET if pattern.is_plain else CLUSTER_API_SHEET
+    is_unclear = pattern.is_plain and wish.stock is not None and not mapped.keys() & NODE_HEADINGS
+    if pattern.is_plain:
+        mapped = {
+            "name" if column in NODE_HEADINGS else column: heading for column, heading in mapped.items()
+        }
+    labels = [*map(column_name, wish.labels), *(it for it in mapped if it not in kind.columns)]
+    optional = [column_name(key) for key in pattern.machine["metadata"].get("labels", {})]
+    optional += [_ROOM] if pattern.is_plain else []
+    sheet = read_sheet(file.read(MAX_BYTES + 1), file.name, mapped, [*kind.columns, *labels, *optional], kind)
+    filled = filled_columns(sheet.rows)
+    heading = sheet.sources.get("name", "name")
+    if is_unclear and heading not in NODE_HEADINGS and filled & set(ADDRESS_HEADINGS):
+        raise click.UsageError(
+            "--cluster is missing: 5spot init hosts.csv --cluster NAME\n"
+            f"If the hosts are Nodes of your cluster already, add --column node={heading} instead."
+        )
+    if pattern.is_plain:
+        # The Nodes have the labels that are no columns.
+        labels = [name for name in (*labels, _ROOM) if name in filled or name in mapped]
+    labels = [*dict.fromkeys([*labels, *inherited_columns(pattern, sheet.rows)])]
+    has_programs = "programs" in filled
+    require_agent(pattern, has_programs=has_programs, give="the column programs")
+    _require_labels(sheet, labels, mapped)
+    return sheet, labels
+
+
 def _manifests(
-    wish: Wish, sheet: BinaryIO, label_columns: Sequence[str], mapped: Mapping[str, str]
+    wish: Wish, sheet: Sheet, labels: Sequence[str], file: str
 ) -> tuple[list[Manifest], list[str]]:
     """Return the manifests of all rows, and notes. End the command if a row is wrong."""
     given = click.get_current_context().params
-    like, pattern, notes = given["like"], wish.pattern, _memory_notes(wish.pattern)
-    labels = [*dict.fromkeys([*map(column_name, label_columns), *(it for it in mapped if it not in COLUMNS)])]
-    inherited = [column_name(key) for key in pattern.machine["metadata"].get("labels", {})]
-    read = read_sheet(sheet.read(MAX_BYTES + 1), sheet.name, mapped, [*COLUMNS, *labels, *inherited])
-    rows = read.rows
-    has_programs = any("programs" in row.cells for row in rows)
-    require_agent(pattern, has_programs=has_programs, give="the column programs")
-    labels += [name for name in inherited_columns(pattern, rows) if name not in labels]
-    _require_labels(read, labels, mapped)
+    like = given["like"]
+    pattern = wish.pattern
+    rows = sheet.rows
+    notes = [] if pattern.is_plain else _memory_notes(pattern)
     if like is not None:
         pattern, label_notes = without_own_labels(pattern, rows, labels)
-        notes += label_notes + _copy_notes(pattern)
-    notes += column_notes(read, labels)
-    if like is None and (note := agent_note(pattern.machine, has_programs=has_programs)):
+        notes += label_notes if pattern.is_plain else label_notes + _copy_notes(pattern)
+    notes += column_notes(sheet, labels)
+    has_programs = "programs" in filled_columns(rows)
+    if pattern.is_plain:
+        notes += plain_node_notes(pattern.machine, has_programs=has_programs)
+    elif like is None and (note := agent_note(pattern.machine, has_programs=has_programs)):
         notes.append(f"{note}; see docs/agent.md")
     with progress(f"checking {counted(len(rows), 'row')}"):
         manifests, problems = manifests_of(
-            rows, pattern, file=sheet.name, label_columns=labels, allowed=wish.allowed
+            sheet, pattern, file=file, label_columns=labels, programs=wish.programs, allowed=wish.allowed
         )
     require_no_problems(problems, "printed")
-    options = dict.fromkeys(COLUMNS if like else (), "--like")
+    options = dict.fromkeys(sheet.kind.columns if like else (), "--like")
     options |= {"namespace": "--namespace"} if given["namespace"] else {}
+    if wish.programs:  # the cells add to them
+        options.pop("programs", None)
     notes += unprotected_notes(rows, pattern.machine) + replacement_notes(rows, pattern.machine, options)
-    return manifests, notes + line_notes(read) + cell_notes(rows, labels)
+    return manifests, notes + line_notes(sheet) + cell_notes(rows, labels)
 
 
-def _read(cluster: ClusterAccess, namespaces: Sequence[str | None], pattern: FleetPattern) -> _Reading:
-    """Read the cluster. A failure is an error if an option names the cluster, and otherwise a note."""
-    from fivespot.adapters.kube.client import errors, existing  # noqa: PLC0415 - not for --help
+def _with_node_labels(
+    manifests: Sequence[Manifest], keys: Sequence[str], read: ClusterReading
+) -> tuple[list[Manifest], Sequence[str]]:
+    """Return the manifests with these labels of the Nodes, and notes."""
+    if keys and read.nodes is None:
+        echo_remarks(read.notes)
+        message = f"{keys[0]!r}: no such column has a value, and the Nodes could not be read"
+        raise click.BadParameter(message, param_hint="'--label'")
+    machines, notes = with_node_labels(
+        [it for it in manifests if it["kind"] == MACHINE_KIND], keys, read.node_labels
+    )
+    return [*(it for it in manifests if it["kind"] != MACHINE_KIND), *machines], notes
 
-    source = click.get_current_context().get_parameter_source
-    is_named = ParameterSource.COMMANDLINE in map(source, ("kubeconfig", "context", "acting_as", "as_group"))
-    read, limit = _Reading(), None if is_named else _ANSWER_SECONDS
 
-    def failed(what: str, why: str) -> None:
-        if why.startswith("no kubeconfig found"):
-            read.notes.append(f"there is no kubeconfig, so no cluster was read: {_REPLACES}")
-        else:
-            read.notes.append(warning(f"{what} could not be read, so {_REPLACES}\n  {one_line(why)}"))
+def _in_namespaces(found: Output, default: str) -> Output:
+    """Return the manifests, each with its namespace, since the consent of a Node names it."""
 
-    async def ask() -> None:
-        # At a terminal, a person may be logging in through an exec plugin.
-        async with await asyncio.wait_for(cluster.connect(), None if os.isatty(0) else limit) as gateway:
-            with progress("reading the cluster"):
-                await asyncio.wait_for(existing.require_answer(gateway), limit)
-                read.namespace, machines = gateway.namespace, await existing.read_all_machines(gateway)
-                for named in namespaces:
-                    namespace = named or gateway.namespace
-                    try:
-                        here = await existing.read_namespace(gateway, namespace, pattern.providers)
-                    except errors.Forbidden as error:
-                        if is_named:
-                            raise
-                        failed(f"the namespace {namespace}", str(error))
-                        continue
-                    others = machines and [it for it in machines if it["metadata"]["namespace"] != namespace]
-                    read.existing[named] = Existing(here=here, elsewhere=others)
-            read.notes += [f"compared with {gateway.label}"] if read.existing else []
+    def placed(body: Manifest) -> Manifest:
+        return with_value(body, "metadata.namespace", body["metadata"].get("namespace", default))
 
-    try:
-        asyncio.run(ask())
-    except (FivespotError, TimeoutError) as error:
-        if is_named:
-            raise FivespotError(f"{error}\n{UNCHECKED}") from error
-        failed("the cluster", str(error) or f"no answer within {limit} s; --overwrite reads no cluster")
-    return read
+    return attrs.evolve(
+        found, providers=[*map(placed, found.providers)], machines=[*map(placed, found.machines)]
+    )
+
+
+def _node_notes(machines: Sequence[Manifest], read: ClusterReading, pattern: FleetPattern) -> list[str]:
+    """Return what the first drain evicts, and the commands for the consent."""
+    by_namespace = grouped(machines, lambda it: it["metadata"]["namespace"])
+    names = {namespace: [*map(host_of, same)] for namespace, same in by_namespace.items()}
+    if (nodes := read.nodes) is None:
+        return unchecked_notes(names)
+    lent = read.lent
+    new = [nodes[name] for name in map(host_of, machines) if name not in lent]
+    notes = drain_notes(new, read.pods, at_once=waits_for_owner(pattern.machine))
+    if gone := [name for name in map(host_of, machines) if name not in nodes]:
+        notes.append(warning(f"these Nodes have a machine, but are not registered: {listed(gone, 20)}"))
+    for namespace, same in names.items():
+        notes += consent_notes([nodes[name] for name in same if name in nodes], namespace, lent=lent)
+    return notes
 
 
 def _copy_notes(pattern: FleetPattern) -> list[str]:

@@ -29,6 +29,7 @@ from fivespot.core.errors import InvalidSpec, shown
 from fivespot.core.names import CAPI_GROUP, MACHINE_GROUP, PAUSED, PROVIDER_GROUP, group_of
 from fivespot.core.text import listed
 from fivespot.core.tools.pauses import Pauses
+from fivespot.core.tools.switches import idle_switches
 from fivespot.core.values import detached, short_repr
 
 DEFAULT_NAMESPACE = "default"
@@ -153,13 +154,15 @@ class Machine:
 
     `cluster` is its Cluster as the documents have it, else as its status reports it; None if neither does.
     `machine_paused` says that its Machine has the annotation for a pause; None if that is unknown. It has the
-    effect of a paused Cluster, so `cluster` is paused then, too.
+    effect of a paused Cluster, so `cluster` is paused then, too. `idle_switches` are those of
+    `killSwitch` and `enabled` that the manifest sets to their default.
     """
 
     view: MachineView
     origin: Origin = Origin()
     cluster: ClusterView | None = attrs.field()
     machine_paused: bool | None = None
+    idle_switches: tuple[str, ...] = attrs.field(default=(), eq=False)
 
     __repr__ = short_repr("namespace", "name", "labels")
 
@@ -403,7 +406,7 @@ class _Reader:
                 placed["status"] = {**status, "phase": None}
             try:
                 view = read_machine(placed, kind=scheduled_machine(self.allowed), admitted=True)
-                self.machines.append(Machine(view=view, origin=origin))
+                self.machines.append(Machine(view=view, origin=origin, idle_switches=idle_switches(body)))
             except InvalidSpec as error:
                 self._refuse(document, error)
             return

@@ -8,6 +8,7 @@ import pytest
 from anyio.from_thread import start_blocking_portal
 
 from fivespot.core.names import CLAIMED_BY, CONSENT, LAST_APPLIED
+from fivespot.core.tools.inventory.existing import full_spec
 from tests.cli.floors import Floors, on_floors, provider, reference
 from tests.cli.running import Ended, one_line, run, written
 from tests.cli.test_init_nodes import add_node, printed
@@ -75,7 +76,7 @@ def test_new_machine_follows_the_stored_schedule(floors: Floors) -> None:
     floors.add("default", nights(name=HOURS, timezone="US/Eastern"))
     for ended in (floors.run(INIT), floors.run(INIT, "--timezone=America/New_York")):
         assert [one["spec"]["schedule"]["name"] for one in printed(ended)] == [HOURS]
-        assert one_line(ended.err, "left out", "(US/Eastern)", f"kubectl edit timebasedspotschedule {HOURS}")
+        assert one_line(ended.err, "Warning: the machines follow", "US/Eastern", "--schedule NAME")
         assert "nights and weekends" not in ended.err
     assert names(floors.run(INIT, "-n", "tokyo")) == [HOURS, "desk-7"]
     schedule, machine = printed(floors.run(INIT, "--timezone=Asia/Tokyo"))
@@ -159,3 +160,32 @@ def test_cluster_without_crds_has_nothing_to_harm(tmp_path: Path) -> None:
         server.create("v1", "nodes", {"metadata": {"name": "desk-7"}})
         (kubeconfig := tmp_path / "kubeconfig").write_text(server.kubeconfig())
         assert names(run(*INIT.split(), "--kubeconfig", kubeconfig)) == [HOURS, "desk-7"]
+
+
+@on_floors
+def test_named_schedule_is_followed_without_a_warning(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    floors.add("default", nights(name="timetable"))
+    floors.add("default", provider("ManualSpotSchedule", "switch", active=True))
+    for name, kind in {"timetable": "TimeBasedSpotSchedule", "switch": "ManualSpotSchedule"}.items():
+        (machine,) = printed(ended := floors.run(INIT, "--schedule", name))
+        assert machine["spec"]["schedule"] == reference(kind, name)
+        assert "Warning" not in ended.err
+
+
+@on_floors
+def test_overwrite_replaces_machines_and_no_schedule(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    timetable = changed(nights(name="timetable"), {"spec.holidays": ["2027-02-08"]})
+    floors.add("default", timetable)
+    apply(floors, floors.run(INIT, "--schedule=timetable"))
+    update = (INIT, "--schedule=timetable", "--program=java", "--overwrite")
+    schedule, machine = printed(ended := floors.run(*update))
+    assert full_spec(schedule) == full_spec(timetable)
+    assert machine["spec"]["killIfCommands"] == ["steam", "java"]
+    assert one_line(ended.err, "Warning: an apply").endswith(
+        "killIfCommands of ScheduledMachine default/desk-7"
+    )
+    assert "evict" not in ended.err
+    floors.server.authorizer = lambda _, asked: asked.verb == "get" or asked.resource == "nodes"
+    assert printed(floors.run(*update)) == [schedule, machine]

@@ -198,7 +198,7 @@ def test_first_drain_names_the_pods_that_it_evicts(floors: Floors) -> None:
         "Warning: 5-Spot will evict these pods from desk-7: default/bare, default/shop; "
         "no controller replaces default/bare\n"
     )
-    assert "\ndesk-8 has no pod to evict now\n" in said
+    assert "\nno pod is to be evicted now from desk-8\n" in said
     assert "may drain them at once: desk-7\n" in said
     floors.server.authorizer = lambda _, asked: asked.resource != "pods"
     assert "desk-8, which could not be read" in floors.run(DESKS).err
@@ -215,9 +215,35 @@ def test_like_copies_all_but_the_node_and_its_state(floors: Floors) -> None:
     _, copy = printed(floors.run("init --nodes row=b --like", str(like)))
     assert copy["metadata"] == {"name": "desk-8", "namespace": "tokyo", "labels": {"team": "rates"}}
     assert copy["spec"] == {**machine["spec"], "node": {"name": "desk-8"}}
-    assert "replace the sheet with --nodes" in run("init", like, "--like", like).err
+    assert "remove --cluster" in run("init", like, "--like", like, "--cluster=night").err
     joining = written(folder, builders.scheduled_machine("desk-1"))
     assert "desk-1 has no spec.node" in floors.run("init --nodes row=b --like", str(joining)).err
+
+
+@on_floors
+def test_like_drops_the_defaults_of_an_export(floors: Floors) -> None:
+    add_node(floors, "desk-7")
+    schedule, machine = printed(floors.run(DESKS))
+    exported = {**machine, "spec": {**machine["spec"], "killSwitch": False, "enabled": True}}
+    ended = floors.run(
+        "init --nodes desk-7 --like", str(written(floors.kubeconfig.parent, schedule, exported))
+    )
+    assert printed(ended)[1]["spec"] == machine["spec"]
+    assert "not copied" not in ended.err
+
+
+@on_floors
+def test_label_is_copied_from_the_nodes(floors: Floors) -> None:
+    add_node(floors, "desk-7", ("example.com/Room", "a101"))
+    add_node(floors, "desk-8")
+    _, first, second = printed(ended := floors.run(DESKS, "--label", "example.com/Room"))
+    assert (first["metadata"]["labels"], "labels" in second["metadata"]) == (
+        {"example.com/Room": "a101"},
+        False,
+    )
+    assert one_line(ended.err, "Warning: these Nodes lack the label").endswith(": desk-8")
+    wrong = floors.run(DESKS, "--label", "room")
+    assert (wrong.status, wrong.out, "the Nodes have example.com/Room, role" in wrong.err) == (1, "", True)
 
 
 def test_options_of_the_other_source_are_refused(tmp_path: Path, subtests: pytest.Subtests) -> None:
@@ -237,23 +263,24 @@ def test_options_of_the_other_source_are_refused(tmp_path: Path, subtests: pytes
         "--nodes a --keep-awake": "add --program NAME or --on-unlock",
         "--nodes a --on-load 500m": "--on-load needs --away-for",
         "--nodes a --on-load 50% --away-for 1m": "'--on-load': '50%': write a number of cores",
-        "SHEET --cluster c --on-load 1": "--on-load does not work with SHEET",
+        "SHEET --cluster c --on-load 1": "--on-load does not work with Cluster API",
         "--nodes a --owner-first": "--owner-first needs the node agent",
         "--nodes a --wake-up": "--wake-up needs the node agent",
-        "SHEET --cluster c --on-unlock --wake-up": "--wake-up does not work with SHEET",
+        "SHEET --cluster c --on-unlock --wake-up": "--wake-up does not work with Cluster API",
         "SHEET --cluster c --keep-awake": "add the column programs or --on-unlock",
-        "SHEET --cluster c --on-unlock --away-for 10m": "--away-for does not work with SHEET",
+        "SHEET --cluster c --on-unlock --away-for 10m": "--away-for does not work with Cluster API",
         "--nodes a --on-unlock --away-for 10": "'--away-for': '10': write a duration",
         "--nodes a --on-unlock --away-for 2d": "at most 24h",
         "--nodes a --on-unlock --away-for 1.5s": "whole seconds",
         "--nodes a=b --program=": "'--program'",
         "--nodes a=b --cluster c": "--cluster does not work with --nodes",
         "--nodes a=b --column a=b": "--column does not work with --nodes",
-        "--nodes a=b --label a": "--label does not work with --nodes",
+        "SHEET": "--cluster is missing",
+        "SHEET --column node=name --reserve-disk 1Gi": "--reserve-disk does not work with plain Nodes",
         "--nodes a=b --k0s-version v1": "--k0s-version does not work with --nodes",
         "--nodes a=b --reserve-memory 1Gi": "--reserve-memory does not work with --nodes",
         "--nodes a=b --reserve-disk 1Gi": "--reserve-disk does not work with --nodes",
-        "SHEET --cluster c --program steam": "--program does not work with SHEET",
+        "SHEET --cluster c --program steam": "--program does not work with Cluster API",
         "SHEET --cluster c --column place=room": "'--column': 'room': no such column has a value",
         "SHEET --cluster c --label room": "'--label': 'room': no such column has a value",
     }.items():

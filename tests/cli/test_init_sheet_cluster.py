@@ -1,20 +1,19 @@
-"""`5spot init SHEET | kubectl apply -f -` replaces nothing in a cluster, and works without one."""
+"""`5spot init SHEET` prints every row, names what an apply does, and keeps the cluster's schedule."""
 
-import json
-import os
 import socket
-import subprocess
 from pathlib import Path
 
 import pytest
 import yaml
 
+from fivespot.core.tools.inventory.existing import full_spec
+from fivespot.core.tools.views.apply_patch import with_last_applied
 from tests.cli.floors import Floors, on_floors
-from tests.cli.running import FIVESPOT, Ended, one_line
+from tests.cli.running import Ended, one_line, run
 from tests.cli.test_init import init
-from tests.cli.test_init_existing import HOURS, names
+from tests.cli.test_init_existing import HOURS, live, names
 from tests.cli.test_init_nodes import printed
-from tests.support.desks import nights, plain_desk
+from tests.support.desks import nights
 
 SHEET = "name,address,programs\nlab-1,192.0.2.201,java\nlab-2,192.0.2.202,java\n"
 SPREAD = "name,address,namespace\na,192.0.2.201,tokyo\nb,192.0.2.202,default\nc,192.0.2.203,tokyo\n"
@@ -27,96 +26,99 @@ def beside(floors: Floors, sheet: str, *flags: str) -> Ended:
         return init(floors.kubeconfig.parent, sheet, *flags)
 
 
-def into_file(floors: Floors, sheet: str, *flags: str) -> Ended:
-    """Run the command as a process, with `> fleet.yaml`."""
-    path, env = floors.kubeconfig.with_name("fleet.yaml"), os.environ | {"KUBECONFIG": str(floors.kubeconfig)}
-    command = [*FIVESPOT, "init", "-", "--cluster", "night", *flags]
-    with path.open("w") as file:
-        done = subprocess.run(
-            command, input=sheet, stdout=file, stderr=subprocess.PIPE, env=env, text=True, check=False
-        )
-    return Ended(done.returncode, path.read_text(), done.stderr)
+def store(floors: Floors, ended: Ended) -> None:
+    """Create the printed objects, as `kubectl apply` does."""
+    for body in printed(ended):
+        floors.add(body["metadata"].get("namespace", "default"), with_last_applied(body))
 
 
-@pytest.mark.quick(0)
 @on_floors
-def test_next_version_of_a_file_is_whole_and_names_what_it_replaces(floors: Floors) -> None:
-    folder, tokyo = floors.kubeconfig.parent, "--timezone=Asia/Tokyo"
-    for body in printed(init(folder, f"{SHEET}lab-3,192.0.2.203,java\n")):
-        floors.add("default", body)
-    assert "Warning" not in into_file(floors, SHEET).err
+def test_every_row_is_printed_and_each_effect_is_named(floors: Floors) -> None:
+    folder = floors.kubeconfig.parent
+    store(floors, init(folder, f"{SHEET}lab-3,192.0.2.203,java\n"))
+    assert "Warning" not in beside(floors, SHEET).err
     edited = SHEET.replace("201,java", "201,steam") + "renamed,192.0.2.203,java\n"
-    ended = into_file(floors, edited, tokyo)
-    assert (ended.status, ended.out) == (0, init(folder, edited, tokyo).out)
+    ended = beside(floors, edited)
+    assert (ended.status, ended.out) == (0, init(folder, edited).out)
     assert one_line(ended.err, "Warning: an apply replaces spec.killIfCommands", "default/lab-1")
-    assert one_line(ended.err, "Warning: an apply replaces spec.timezone", HOURS)
-    assert one_line(ended.err, "Warning: ", "also decides for ScheduledMachine default/lab-3;")
     assert one_line(ended.err, "Warning: ", "another machine already", "default/lab-3")
     assert "lab-2" not in ended.err
-
-
-@pytest.mark.quick(0)
-@on_floors
-def test_file_of_another_fleet_replaces_nothing(floors: Floors) -> None:
-    floors.add("default", nights(name=HOURS, timezone="America/New_York"))
-    floors.add("default", plain_desk("lab-1"))
-    assert names(into_file(floors, SHEET)) == ["lab-2"]
-    for body in printed(into_file(floors, SHEET, "--timezone=Asia/Tokyo")):
-        floors.add("default", body)
-    assert names(into_file(floors, SHEET, "--timezone=Asia/Tokyo"))[0] == f"{HOURS}-asia-tokyo"
+    moved = beside(floors, SHEET, "-n", "tokyo")
+    assert names(moved) == [HOURS, "lab-1", "lab-2"]
+    assert one_line(moved.err, "another machine already", "default/lab-1, default/lab-2")
 
 
 @on_floors
-def test_sheet_keeps_the_stored_schedule(floors: Floors) -> None:
+def test_warning_names_only_what_an_apply_changes(floors: Floors) -> None:
+    store(floors, beside(floors, SHEET, "--rejoin=2h"))
+    first, second = live(floors, "lab-1"), live(floors, "lab-2")
+    first["spec"] |= {"killSwitch": True, "priority": 7}
+    second["spec"] |= {"killSwitch": True}
+    del second["metadata"]["annotations"]  # as after Flux
+    assert "Warning" not in beside(floors, SHEET, "--rejoin=2h").err
+    assert one_line(beside(floors, SHEET).err, "replaces spec.reclaim of", "default/lab-1, default/lab-2")
+
+
+@on_floors
+def test_stock_schedule_never_replaces_a_stored_one(floors: Floors) -> None:
+    stored = nights(name=HOURS, timezone="America/New_York")
+    stored["metadata"] |= {"labels": {"of": "lab"}, "annotations": {"made": "by hand"}}
+    floors.add("default", with_last_applied(stored))
+    for flags in ([], ["--overwrite"], [f"--schedule={HOURS}", "--timezone=Asia/Tokyo"]):
+        schedule, *machines = printed(ended := beside(floors, SHEET, *flags))
+        assert (schedule["metadata"], full_spec(schedule)) == (stored["metadata"], full_spec(stored))
+        assert ("enabled" in schedule["spec"], len(machines)) == (False, 2)
+        assert one_line(ended.err, "Warning: ", "the machines follow", "America/New_York")
+        assert "nights and weekends" not in ended.err
+    assert "Warning" not in beside(floors, SHEET, f"--schedule={HOURS}").err
+
+
+@on_floors
+def test_only_a_new_fleet_gets_a_schedule_for_its_zone(floors: Floors) -> None:
     floors.add("default", nights(name=HOURS, timezone="America/New_York"))
-    ended = beside(floors, SHEET)
-    assert names(ended) == ["lab-1", "lab-2"]
-    assert one_line(ended.err, "Warning: the printed machines follow", "America/New_York", "--schedule")
-    assert one_line(ended.err, "Warning: ", "--prune", "--overwrite")
-    assert ended.out.startswith("# Incomplete")
-    assert "nights and weekends" not in ended.err
-    assert len(json.loads(beside(floors, SHEET, "-ojson").out)["items"]) == 2
-    for flags, name in {
-        "--overwrite": HOURS,
-        "--timezone=Asia/Tokyo": f"{HOURS}-asia-tokyo",
-        "--timezone=Asia/Tokyo --schedule=lab": "lab",
-    }.items():
-        schedule, *machines = printed(ended := beside(floors, SHEET, *flags.split()))
+    for flags, name in {"--timezone=Asia/Tokyo": f"{HOURS}-asia-tokyo", "--schedule=lab": "lab"}.items():
+        schedule, *machines = printed(ended := beside(floors, SHEET, flags))
         assert {schedule["metadata"]["name"], *(it["spec"]["schedule"]["name"] for it in machines)} == {name}
         assert "Warning" not in ended.err
+    floors.add("default", printed(beside(floors, SHEET))[1])
+    ended = beside(floors, SHEET, "--timezone=Asia/Tokyo")
+    assert names(ended) == [HOURS, "lab-1", "lab-2"]
+    assert one_line(
+        ended.err, "Warning: --timezone is ignored", f"kubectl edit timebasedspotschedule {HOURS}"
+    )
 
 
-@pytest.mark.quick(0)
 @on_floors
-def test_sheet_keeps_stored_machines_and_their_hosts(floors: Floors) -> None:
-    offline = init(floors.kubeconfig.parent, SHEET)
-    for body in printed(offline):
-        floors.add("default", body)
-    floors.add("default", plain_desk("plain"))
-    assert beside(floors, SHEET).out == offline.out
-    for old, new, said in (
-        ("201,java", "201,steam", "differs in spec.killIfCommands"),
-        ("lab-1", "other", "the host of other has ScheduledMachine default/lab-1"),
-        ("lab-1", "plain", "default/plain exists"),
-    ):
-        ended = beside(floors, SHEET.replace(old, new))
-        assert names(ended) == [HOURS, "lab-2"]
-        assert one_line(ended.err, "Warning: left out", said)
-    moved = beside(floors, SHEET, "-n", "tokyo")
-    assert (moved.status, moved.out, "default/lab-2" in moved.err) == (1, "", True)
+def test_forgotten_schedule_is_named(floors: Floors) -> None:
+    store(floors, beside(floors, SHEET, "--schedule=timetable"))
+    assert one_line(beside(floors, SHEET).err, "Warning: ", "no longer follow", "add --schedule timetable")
+
+
+@on_floors
+def test_schedule_of_like_replaces_with_a_warning(floors: Floors) -> None:
+    store(floors, first := beside(floors, f"{SHEET}lab-3,192.0.2.203,java\n", "--timezone=UTC"))
+    (like := floors.kubeconfig.with_name("like.yaml")).write_text(first.out.replace("19:00", "22:00"))
+    ended = beside(floors, SHEET, "--like", str(like))
+    assert printed(ended)[0]["spec"]["windows"][0]["start"] == "22:00"
+    assert one_line(ended.err, "Warning: an apply replaces spec.windows", HOURS)
+    assert one_line(ended.err, "Warning: ", "also decides for ScheduledMachine default/lab-3;")
 
 
 @pytest.mark.quick(0)
 @on_floors
 def test_each_namespace_is_compared_by_itself(floors: Floors) -> None:
-    floors.add("default", nights(name=HOURS))
-    assert names(beside(floors, SPREAD)) == [HOURS, "a", "b", "c"]
-    floors.server.authorizer = lambda _, asked: asked.namespace == "default"
-    ended = beside(floors, SPREAD)
-    assert names(ended) == [HOURS, "a", "b", "c"]
-    assert "Warning: the namespace tokyo could not be read" in ended.err
-    named = beside(floors, SPREAD, "--kubeconfig", str(floors.kubeconfig))
-    assert (named.status, named.out, "--overwrite" in named.err) == (1, "", True)
+    floors.add("default", nights(name=HOURS, timezone="Asia/Tokyo"))
+    for is_tenant in (False, True):
+        if is_tenant:
+            floors.server.authorizer = lambda _, asked: asked.namespace == "default"
+        ended = beside(floors, SPREAD)
+        assert names(ended) == [HOURS, HOURS, "a", "b", "c"]
+        assert [it["spec"]["timezone"] == "Asia/Tokyo" for it in printed(ended)[:2]] == [False, True]
+        assert ("Warning: the namespace tokyo could not be read" in ended.err) == is_tenant
+    named = ("--kubeconfig", str(floors.kubeconfig))
+    refused = beside(floors, SPREAD, *named)
+    assert (refused.status, refused.out, "--overwrite" in refused.err) == (1, "", True)
+    assert beside(floors, SPREAD, *named, "--overwrite").out == ended.out
 
 
 @pytest.mark.quick(0)
@@ -138,6 +140,9 @@ def test_dead_cluster_keeps_the_output(
         (tmp_path / "config").write_text(yaml.safe_dump(config))
         monkeypatch.setenv("KUBECONFIG", str(tmp_path / "config"))
         ended = init(tmp_path, SHEET)
+        if not listens:
+            (nodes := tmp_path / "desks.csv").write_text("node\ndesk-7\n")
+            assert [run("init", nodes, *flags).status for flags in ([], ["--overwrite"])] == [1, 0]
     assert (ended.status, ended.out) == (0, offline.out)
     assert ended.err.startswith("Warning: the cluster could not be read")
     assert ("no answer within" if listens else "127.0.0.1") in ended.err

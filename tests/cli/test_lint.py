@@ -171,3 +171,15 @@ def test_namespace_flag_names_the_objects_without_one(tmp_path: Path, command: s
     path = written(tmp_path, *(builders.scheduled_machine() | {"metadata": it} for it in metadata))
     assert "without a namespace: ScheduledMachine loose;" in run(command, path, "-n", "lab").err
     assert "without a namespace" not in run(command, path, "-n", "default").err
+
+
+def test_switch_at_its_default_is_a_note(tmp_path: Path) -> None:
+    def notes(machine: dict) -> list[str]:
+        done = run("lint", "--strict", written(tmp_path, machine, builders.time_based()))
+        assert done.status == 0
+        return [line.split(": ")[3] for line in lines(done.out, ": note: ", "each apply of it undoes")]
+
+    idle = builders.scheduled_machine(killSwitch=False, enabled=True)
+    assert sorted(notes(idle)) == ["spec.enabled", "spec.killSwitch"]
+    assert not notes(builders.scheduled_machine(killSwitch=True, enabled=False))
+    assert not notes(builders.changed(idle, {"metadata.resourceVersion": "7"}))

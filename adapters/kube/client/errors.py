@@ -201,6 +201,10 @@ class NoCluster(FivespotError):  # noqa: N818
     """There is no kubeconfig, it cannot be used, or it does not have the context."""
 
 
+class NoKubeconfig(NoCluster):
+    """There is no kubeconfig."""
+
+
 class LeadershipLost(FivespotError):  # noqa: N818 - a fact about this process
     """This process does not lead, or no longer does, and may not write."""
 

@@ -5,11 +5,14 @@ import contextlib
 from collections.abc import Sequence
 from typing import Final
 
-from fivespot.adapters.kube.client.errors import Forbidden, KindNotServed, NotFound
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed, NotFound
 from fivespot.adapters.kube.client.fleet import MACHINES, resource_of
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.adapters.kube.client.resources import CRDS, Object, Resource
-from fivespot.core.api.kinds import COMPOSITE, kind_of
+from fivespot.adapters.kube.client.resources import CRDS, NODES, PODS, Object, Resource
+from fivespot.core.api.kinds import COMPOSITE, KINDS, SCHEDULED_MACHINE, kind_of
+from fivespot.core.decision.observation import NodeView, PodView
+from fivespot.core.decision.plain_node.steps import is_closed
+from fivespot.core.decision.reading.child_cluster import read_pod
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import PROVIDER_GROUP
 from fivespot.core.tools.inventory.existing import Existing, Manifest
@@ -17,10 +20,11 @@ from fivespot.core.tools.inventory.existing import Existing, Manifest
 _SERVED_SECONDS: Final = 30
 """The time that a server gets to serve a new CRD. One of several API servers waits five seconds."""
 _POLL_SECONDS: Final = 0.2
+_NODES_WITH_PODS: Final = 100
 
 
 async def read_existing(gateway: Gateway, namespace: str, providers: Sequence[Manifest]) -> Existing:
-    """Return the machines, the composites, and the providers of the same kinds as these.
+    """Return the machines, the composites, the providers of these kinds, and those called like the first.
 
     Raises:
         Forbidden: the user may not list the machines of the namespace, or one of these kinds.
@@ -55,7 +59,39 @@ async def read_namespace(gateway: Gateway, namespace: str, providers: Sequence[M
     if COMPOSITE.name not in kinds:
         with contextlib.suppress(Forbidden):  # No composite is printed, so none is replaced.
             here += await _stored(gateway, resource_of(COMPOSITE), namespace)
-    return here
+    namesakes = await read_namesakes(gateway, namespace, providers)
+    return here + [each for each in namesakes if each["kind"] not in (*kinds, COMPOSITE.name)]
+
+
+async def read_namesakes(gateway: Gateway, namespace: str, providers: Sequence[Manifest]) -> list[Object]:
+    """Return our providers of any kind that are called like the first of these.
+
+    This needs only the right to `get`, which every user of `kubectl apply` has.
+    """
+    found = []
+    for provider in providers[:1]:
+        for kind in (each for each in KINDS if each is not SCHEDULED_MACHINE):
+            with contextlib.suppress(NotFound, Forbidden):
+                found.append(await gateway.get(resource_of(kind), namespace, provider["metadata"]["name"]))
+    return found
+
+
+async def read_nodes(gateway: Gateway) -> dict[str, Object]:
+    """Return all Nodes by name."""
+    return {each["metadata"]["name"]: each for each in (await gateway.list(NODES)).each()}
+
+
+async def read_pods(gateway: Gateway, nodes: Sequence[NodeView]) -> dict[str, list[PodView] | None]:
+    """Return the pods of the first open Nodes, by the Node's name; None for those that cannot be read."""
+    pods: dict[str, list[PodView] | None] = {}
+    for node in [it for it in nodes if not is_closed(it)][:_NODES_WITH_PODS]:
+        try:
+            listed = await gateway.list(PODS, field_selector=f"spec.nodeName={node.name}")
+        except ApiError:
+            pods[node.name] = None
+        else:
+            pods[node.name] = [read_pod(each) for each in listed.each()]
+    return pods
 
 
 async def _stored(

@@ -68,8 +68,12 @@ def _unknown(name: str, labels: Mapping[str, Collection[str]]) -> str:
         return (
             f"--nodes: no Node is called {name}; as a label, it selects no Node together with the other words"
         )
+    return f"--nodes: no Node is called {name}, or has such a label; {similar_node(name, labels)}"
+
+
+def similar_node(name: str, nodes: Collection[str]) -> str:
+    """Return a question with the Node that an unknown name may mean; else some names of Nodes."""
     short = name.lower().partition(".")[0]
-    near = [it for it in labels if it.partition(".")[0] == short]
-    near = near or difflib.get_close_matches(name.lower(), labels, n=1)
-    remedy = f"did you mean {near[0]}?" if near else f"there are {listed(labels, 10) or 'no Nodes'}"
-    return f"--nodes: no Node is called {name}, or has such a label; {remedy}"
+    near = [it for it in nodes if it.partition(".")[0] == short]
+    near = near or difflib.get_close_matches(name.lower(), nodes, n=1)
+    return f"did you mean {near[0]}?" if near else f"there are {listed(nodes, 10) or 'no Nodes'}"

@@ -2,7 +2,7 @@
 
 import ipaddress
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any, Final
 
 import attrs
@@ -15,14 +15,12 @@ from fivespot.core.tools.linting.addresses import REMEDY, unusable_kind
 
 HOST: Final = "spec.infrastructureSpec.spec"
 REQUIRED: Final = ("name", "address")
-EXPORTED: Final = {
-    "name": ("asset_name", "cn", "hostname", "host_name"),
-    "address": (
-        *("dnshostname", "ip_address", "ipv4_address", "ipv4address", "primary_ip", "primary_ipv4", "ip"),
-        *("ipv6_address", "ipv6address"),
-    ),
-}
-"""The headings of NetBox, Active Directory and Snipe-IT for the required columns, best first."""
+NODE_HEADINGS: Final = ("node", "node_name", "nodename")
+_EXPORTED_NAMES: Final = ("asset_name", "cn", "hostname", "host_name")
+ADDRESS_HEADINGS: Final = (
+    *("address", "dnshostname", "ip_address", "ipv4_address", "ipv4address", "primary_ip", "primary_ipv4"),
+    *("ip", "ipv6_address", "ipv6address"),
+)
 SPELLINGS: Final = {
     "programs": ("program", "program(s)", "killifcommands", "kill_if_commands"),
     "port": ("ssh_port", "sshport"),
@@ -141,3 +139,26 @@ COLUMNS: Final = {
     "ssh_user": SheetColumn(f"{HOST}.user", str),
     "ssh_secret": SheetColumn(f"{HOST}.sshKeyRef.name", _secret),
 }
+
+
+@attrs.frozen
+class SheetKind:
+    """The columns of the sheets for one way of lending.
+
+    Attributes:
+        required: the headings of each required column, best first. NetBox, Active Directory and Snipe-IT
+            have their own.
+        columns: all columns that are read.
+    """
+
+    required: Mapping[str, Sequence[str]]
+    columns: Mapping[str, SheetColumn]
+
+
+CLUSTER_API_SHEET: Final = SheetKind(
+    {"name": ("name", *_EXPORTED_NAMES), "address": ADDRESS_HEADINGS}, COLUMNS
+)
+PLAIN_NODE_SHEET: Final = SheetKind(
+    {"name": (*NODE_HEADINGS, "name", *_EXPORTED_NAMES)},
+    {name: column for name, column in COLUMNS.items() if not column.field.startswith(HOST)},
+)

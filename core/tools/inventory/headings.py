@@ -28,6 +28,10 @@ _FOR_ALL_ROWS: Final = {
     "--k0s-version": "k0s(_?version)?",
     "--on-unlock": "on_?unlock",
     "--keep-awake": "keep_?awake",
+    "--away-for": "away_?for",
+    "--wake-up": "wake_?up",
+    "--on-load": "on_?load",
+    "--owner-first": "owner_?first",
     "--rejoin": "rejoin(_?after)?",
     "--reserve-memory": "reserved?_memory",
     "--reserve-disk": "reserved?_disk",
@@ -44,7 +48,7 @@ def column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:
         for column, heading in sheet.sources.items()
     ]
     filled, others = filled_columns(sheet.rows), []
-    for name in sorted(filled.difference(COLUMNS, labels, sheet.sources.values())):
+    for name in sorted(filled.difference(sheet.kind.columns, labels, sheet.sources.values())):
         if remedy := _remedy(name, sheet):
             notes.append(warning(f"the column {name} is ignored; {remedy}"))
         else:
@@ -65,6 +69,7 @@ def _remedy(heading: str, sheet: Sheet) -> str:
             return f"{option} sets this for all rows, so make one sheet for each value"
     near = [name for name, words in _SIMILAR.items() if re.search(f"(?<![a-z])({words})(?![a-z])", heading)]
     near += difflib.get_close_matches(heading, COLUMNS.keys() - REQUIRED, 1, 0.8)
+    near = [name for name in near if name in sheet.kind.columns]
     if not near:
         return ""
     if (column := near[0]) in filled_columns(sheet.rows) or " (column " in heading:

@@ -1,34 +1,45 @@
 """Make a machine of each row of a sheet, and find the rows that a cluster or `lint` would object to."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 from fivespot.core.api.allowed import AllowedGroups
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.decision.plain_node.consent import why_never_lent
 from fivespot.core.errors import shown
 from fivespot.core.tools.fleet import Document, Fleet, Origin, Problem
-from fivespot.core.tools.inventory.columns import COLUMNS, HOST, REQUIRED
+from fivespot.core.tools.inventory.choice import similar_node
+from fivespot.core.tools.inventory.columns import COLUMNS, HOST, SheetKind
+from fivespot.core.tools.inventory.existing import host_of
 from fivespot.core.tools.inventory.labels import is_label, label_cells, labels_of
+from fivespot.core.tools.inventory.nodes import for_node
 from fivespot.core.tools.inventory.pattern import FleetPattern, with_value
-from fivespot.core.tools.inventory.sheet import SheetRow
+from fivespot.core.tools.inventory.sheet import Sheet, SheetRow
 from fivespot.core.tools.inventory.spelling import as_label, as_name, is_placeholder
 from fivespot.core.tools.linting.findings import Level, lint
 
 
 def manifests_of(
-    rows: Sequence[SheetRow],
+    sheet: Sheet,
     pattern: FleetPattern,
     *,
     file: str,
     label_columns: Sequence[str],
+    programs: Sequence[str],
     allowed: AllowedGroups,
 ) -> tuple[list[Mapping[str, Any]], list[Problem]]:
-    """Return the providers of each namespace and then the machines; and the problems of the rows, by line."""
+    """Return the providers of each namespace and then the machines; and the problems of the rows, by line.
+
+    Each machine gets the `programs`, before those of its row.
+    """
+    rows = sheet.rows
     made, problems = [], []
     if "namespace" not in pattern.machine["metadata"] and any("namespace" in row.cells for row in rows):
         remedy = "it is empty, unlike in other rows; fill it in, or set --namespace"
         problems += [_problem(file, row, "namespace", remedy) for row in rows if "namespace" not in row.cells]
     for row in rows:
-        values, refused = _values(row)
+        values, refused = _values(row, sheet.kind)
+        values["programs"] = [*dict.fromkeys([*programs, *values.get("programs", ())])]
         values["labels"] = {**pattern.machine["metadata"].get("labels", {}), **labels_of(row, label_columns)}
         problems += [_problem(file, row, column, remedy) for column, remedy in refused]
         if not refused:
@@ -45,19 +56,21 @@ def manifests_of(
     return [*providers, *(body for _, body in made)], sorted(problems, key=lambda problem: problem.line)
 
 
-def _values(row: SheetRow) -> tuple[dict[str, Any], list[tuple[str, str]]]:
+def _values(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], list[tuple[str, str]]]:
     """Return the value of each known column, and the remedies for refused ones."""
     values = {}
     refused = [
-        (name, "it is empty; fill it in, or delete the row") for name in REQUIRED if name not in row.cells
+        (name, "it is empty; fill it in, or delete the row")
+        for name in kind.required
+        if name not in row.cells
     ]
     if row.surplus:
         refused.append(("", "the row has more cells than the header; put quotes around a cell with a list"))
-    for name, column in COLUMNS.items():
+    for name, column in kind.columns.items():
         if name not in row.cells:
             continue
         if is_placeholder(row.cells[name]):
-            otherwise = "delete the row" if name in REQUIRED else "empty the cell"
+            otherwise = "delete the row" if name in kind.required else "empty the cell"
             refused.append((name, f"it is a placeholder; write the value, or {otherwise}"))
             continue
         try:
@@ -72,6 +85,8 @@ def _machine(pattern: FleetPattern, values: Mapping[str, Any]) -> Mapping[str, A
     for name, value in values.items():
         if value not in ({}, []):
             body = with_value(body, COLUMNS[name].field, value)
+    if pattern.is_plain:
+        return for_node(body, values["name"])
     # Without sudo, only root can install the Node.
     return (
         with_value(body, f"{HOST}.useSudo", value=True) if values.get("ssh_user", "root") != "root" else body
@@ -81,11 +96,12 @@ def _machine(pattern: FleetPattern, values: Mapping[str, Any]) -> Mapping[str, A
 def _duplicates(made: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str) -> Iterator[Problem]:
     seen: dict[tuple[object, ...], int] = {}
     for row, body in made:
-        metadata, host = body["metadata"], body["spec"]["infrastructureSpec"]["spec"]
-        for key in (
-            ("name", metadata.get("namespace"), metadata["name"]),
-            ("address", host["address"], host.get("port", 22)),
-        ):
+        metadata = body["metadata"]
+        if "node" in body["spec"]:
+            keys = [("name", host_of(body))]
+        else:
+            keys = [("name", f"{metadata.get('namespace')}/{metadata['name']}"), ("address", host_of(body))]
+        for key in keys:
             if (first := seen.setdefault(key, row.line)) != row.line:
                 remedy = f"line {first} has the same {key[0]}; correct or delete one of the rows"
                 yield _problem(file, row, key[0], remedy)
@@ -119,12 +135,30 @@ def _objections(
         row = rows[finding.file]
         field = finding.field.partition("[")[0]
         name = next(
-            (name for name, column in COLUMNS.items() if f"{field}.".startswith(f"{column.field}.")), field
+            (name for name, column in COLUMNS.items() if f"{field}.".startswith(f"{column.field}.")),
+            "name" if field == "spec.node.name" else field,
         )
         if finding.level is Level.ERROR or (finding.level is Level.WARNING and name in row.cells):
             yield Problem(
                 file=file, line=row.line, object="", field=name, value=finding.value, remedy=finding.text
             )
+
+
+def node_problems(
+    rows: Sequence[SheetRow], nodes: Mapping[str, NodeView], lent: Collection[str], file: str
+) -> Iterator[Problem]:
+    """Yield the valid rows whose Node the cluster lacks, or must not lend.
+
+    `lent` has the Nodes that have a machine. Such a Node may be missing while its host is installed again.
+    """
+    for row in rows:
+        name = as_name(row.cells["name"])
+        if name in nodes:
+            if why := why_never_lent(nodes[name]):
+                yield _problem(file, row, "name", f"{why}; begin the row with # to leave it out")
+        elif name not in lent:
+            remedy = "no Node has this name, so correct it, or begin the row with # to leave it out"
+            yield _problem(file, row, "name", f"{remedy}; {similar_node(name, nodes)}")
 
 
 def _problem(file: str, row: SheetRow, column: str, remedy: str) -> Problem:

@@ -1,6 +1,6 @@
 """What `5spot init --nodes` says about the Nodes: their systems, the first drain, and the consent."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, Final
 
 import attrs
@@ -11,11 +11,13 @@ from fivespot.core.decision.node.drain import has_to_go
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.plain_node.consent import refusal
+from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.names import CLOSED_TAINT, CONSENT
 from fivespot.core.text import counted, listed, warning
 from fivespot.core.tools.inventory.nodes import machine_name
 
 _PODS: Final = 10
+_CONSENT_FOLLOWS: Final = "5-Spot touches a Node only after this consent:"
 
 
 def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
@@ -42,13 +44,17 @@ def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
 
 
 def drain_notes(
-    working: Sequence[NodeView], pods: Mapping[str, Sequence[PodView] | None], *, at_once: bool
+    nodes: Sequence[NodeView], pods: Mapping[str, Sequence[PodView] | None], *, at_once: bool
 ) -> list[str]:
     """Return what a drain evicts from the Nodes that are open. `pods` has those of some; None if unknown.
 
     `at_once`: an open Node is drained also within its hours, because no agent has reported yet.
     """
-    notes, command = [], "kubectl get pods -A --field-selector spec.nodeName="
+    if not nodes:
+        return []
+    notes = []
+    empty = []
+    command = "kubectl get pods -A --field-selector spec.nodeName="
     for node, found in pods.items():
         see = f"; see `{command}{node}`"
         if found is None:
@@ -59,8 +65,10 @@ def drain_notes(
             named = listed(evicted, _PODS) + lost + see * (len(evicted) > _PODS)
             notes.append(warning(f"5-Spot will evict these pods from {node}: {named}"))
         else:
-            notes.append(f"{node} has no pod to evict now")
-    if more := len(working) - len(pods):
+            empty.append(node)
+    if empty:
+        notes.append(f"no pod is to be evicted now from {listed(empty, 20)}")
+    if more := sum(not is_closed(node) for node in nodes) - len(pods):
         notes.append(
             warning(f"5-Spot will evict any pods of {counted(more, 'more Node')}; see `{command}NAME`")
         )
@@ -68,8 +76,14 @@ def drain_notes(
     return [f"5-Spot closes a Node and drains it {when}; static pods and those of DaemonSets stay", *notes]
 
 
-def consent_notes(nodes: Sequence[NodeView], namespace: str) -> list[str]:
-    """Return what the Nodes need. The last line is the command for the consent, unless all have given it."""
+def consent_notes(nodes: Sequence[NodeView], namespace: str, *, lent: Collection[str] = ()) -> list[str]:
+    """Return what the Nodes need. The last line is the command for the consent, unless all have given it.
+
+    `lent` names the Nodes that have a machine already. If they have consented, they need nothing.
+    """
+    nodes = [node for node in nodes if node.name not in lent or node.labels.get(CONSENT) != namespace]
+    if not nodes:
+        return []
     flag = f"--register-with-taints={CLOSED_TAINT}:NoSchedule"
     notes = [f"start each kubelet with {flag}, or a Node that registers anew is open"]
     for node in nodes:
@@ -86,6 +100,15 @@ def consent_notes(nodes: Sequence[NodeView], namespace: str) -> list[str]:
             warning(f"the consent below takes these Nodes from another namespace: {listed(taken, 20)}")
         )
     if missing := [name for name, consent in consents.items() if consent != namespace]:
-        notes.append("5-Spot touches a Node only after this consent:")
+        notes.append(_CONSENT_FOLLOWS)
         notes.append(messages.consent_command(missing, namespace))
     return notes
+
+
+def unchecked_notes(names: Mapping[str, Sequence[str]]) -> list[str]:
+    """Return the notes for Nodes that could not be read. `names` has those of each namespace."""
+    return [
+        warning("the names of the Nodes are not checked, and 5-Spot will evict the pods that run there"),
+        _CONSENT_FOLLOWS,
+        *(messages.consent_command(nodes, namespace) for namespace, nodes in names.items()),
+    ]

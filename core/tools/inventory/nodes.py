@@ -8,9 +8,9 @@ from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node.consent import why_never_lent
 from fivespot.core.errors import FivespotError
-from fivespot.core.text import warning
+from fivespot.core.text import listed, warning
 from fivespot.core.tools.fleet import Document, Fleet, Origin
-from fivespot.core.tools.inventory.existing import Addition
+from fivespot.core.tools.inventory.existing import NAMED, Manifest, Output, host_of
 from fivespot.core.tools.inventory.pattern import FleetPattern, with_value
 from fivespot.core.tools.linting.findings import Finding, Level, lint
 
@@ -41,18 +41,49 @@ def lendable(nodes: Sequence[NodeView]) -> tuple[list[NodeView], list[str]]:
     ]
 
 
-def node_manifests(nodes: Sequence[NodeView], pattern: FleetPattern, namespace: str) -> Addition:
+def for_node(machine: Manifest, node: str) -> Manifest:
+    """Return the machine that lends this Node."""
+    return with_value(with_value(machine, "metadata.name", machine_name(node)), "spec.node.name", node)
+
+
+def node_manifests(nodes: Sequence[NodeView], pattern: FleetPattern, namespace: str) -> Output:
     """Return the providers, and a machine for each Node. Each names its namespace, since the consent does."""
-    machines = [
-        with_value(
-            with_value(pattern.machine, "metadata.name", machine_name(node.name)), "spec.node.name", node.name
-        )
-        for node in nodes
-    ]
-    return Addition(
+    machine = with_value(pattern.machine, "metadata.namespace", namespace)
+    return Output(
         providers=[with_value(body, "metadata.namespace", namespace) for body in pattern.providers],
-        machines=[with_value(body, "metadata.namespace", namespace) for body in machines],
+        machines=[for_node(machine, node.name) for node in nodes],
     )
+
+
+def with_node_labels(
+    machines: Sequence[Manifest], keys: Sequence[str], nodes: Mapping[str, Mapping[str, str]]
+) -> tuple[list[Manifest], list[str]]:
+    """Return the machines with the labels of their Nodes that have these keys, and notes.
+
+    `nodes` has the labels of each Node.
+
+    Raises:
+        FivespotError: none of the machines' Nodes has one of the keys.
+    """
+    labels = {name: nodes.get(name, {}) for name in map(host_of, machines)}
+    notes = []
+    for key in keys:
+        lacking = [name for name, its in labels.items() if key not in its]
+        if len(lacking) == len(labels):
+            known = listed({other for its in labels.values() for other in its}, NAMED) or "none"
+            raise FivespotError(f"--label {key}: no column and no Node has this name; the Nodes have {known}")
+        if lacking:
+            notes.append(
+                warning(
+                    f"these Nodes lack the label {key}, so -l misses their machines: {listed(lacking, NAMED)}"
+                )
+            )
+    labelled = []
+    for machine in machines:
+        copied = {key: labels[host_of(machine)][key] for key in keys if key in labels[host_of(machine)]}
+        own = machine["metadata"].get("labels", {})
+        labelled.append(with_value(machine, "metadata.labels", {**own, **copied}) if copied else machine)
+    return labelled, notes
 
 
 def program_mistake(machine: Mapping[str, Any], allowed: AllowedGroups) -> Finding | None:

@@ -130,7 +130,7 @@ def _doubtful(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterato
                 warning("user names that are unusual on Linux; check them"),
                 f"{shown(cell)} in line {row.line}",
             )
-        cell = row.cells["address"]
+        cell = row.cells.get("address", "")
         if _DOUBTFUL_HOST.fullmatch(cell) and cell.lower() != row.cells["name"].lower():
             yield warning("addresses read as host names; check them"), f"{shown(cell)} in line {row.line}"
 

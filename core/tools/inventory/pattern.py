@@ -1,12 +1,11 @@
 """The machine and the schedules from which `5spot init` makes a fleet."""
 
 import re
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
 import attrs
 
-from fivespot.core import zones
 from fivespot.core.api.kinds import COMPOSITE, SCHEDULED_MACHINE, TIME_BASED
 from fivespot.core.bodies import value_at
 from fivespot.core.errors import FivespotError
@@ -15,10 +14,10 @@ from fivespot.core.provider.composite import read_composite
 from fivespot.core.tools.fleet import DEFAULT_NAMESPACE, Fleet
 from fivespot.core.tools.inventory.columns import COLUMNS, HOST
 from fivespot.core.tools.inventory.existing import full_spec
-from fivespot.core.tools.inventory.spelling import as_name
+from fivespot.core.tools.switches import SWITCHES
 
 _SCHEDULE: Final = "out-of-hours"
-_STATE: Final = {"spec.killSwitch": False, "spec.enabled": True, f"{HOST}.providerID": ""}
+_STATE: Final = {f"spec.{key}": usual for key, usual in SWITCHES.items()} | {f"{HOST}.providerID": ""}
 """The fields that hold the present state of one host, with their defaults."""
 
 
@@ -32,6 +31,11 @@ class FleetPattern:
     machine: Mapping[str, Any]
     providers: tuple[Mapping[str, Any], ...]
     others: tuple[Mapping[str, Any], ...] = ()
+
+    @property
+    def is_plain(self) -> bool:
+        """Whether the machines lend plain Nodes. Otherwise they join through Cluster API."""
+        return bool(self.machine["spec"].get("node"))
 
     @property
     def identity(self) -> tuple[str, str]:
@@ -127,31 +131,12 @@ def with_schedule_name(pattern: FleetPattern, name: str) -> FleetPattern:
     )
 
 
-def beside_other_zone(
-    pattern: FleetPattern, stored: Iterable[Mapping[str, Any]]
-) -> tuple[FleetPattern, list[str]]:
-    """Return the default pattern, with another name for its schedule if the stored one has another zone.
-
-    Its machines would otherwise be lent during their owners' day. The note says so.
-    """
-    (schedule,) = pattern.providers
-    zone = schedule["spec"]["timezone"]
-    for each in stored:
-        if (each["kind"], each["metadata"]["name"]) != (TIME_BASED.name, _SCHEDULE):
-            continue
-        other = value_at(each, "spec", "timezone") or zones.DEFAULT
-        if zones.canonical(other) == zones.canonical(zone):
-            break
-        name = f"{_SCHEDULE}-{as_name(zone.replace('+', '-plus-'))}"
-        note = f"the schedule is called {name}, because the cluster's {_SCHEDULE} has the time zone {other}"
-        return with_schedule_name(pattern, name), [note]
-    return pattern, []
-
-
 def pattern_in(
-    documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str, *, for_nodes: bool = False
+    documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str, *, for_nodes: bool | None
 ) -> FleetPattern:
     """Return the first machine of valid documents, with those of its providers that they contain.
+
+    `for_nodes` says whether the copies lend plain Nodes. It is None if the options allow both ways.
 
     Raises:
         FivespotError: there is no machine, or it lacks what the copies replace: its Node, or its address.
@@ -160,14 +145,15 @@ def pattern_in(
     if not machines:
         raise FivespotError(f"{file} has no ScheduledMachine; --like needs one as the pattern")
     machine, *others = machines
-    if bool(machine["spec"].get("node")) != for_nodes:
+    is_plain = bool(machine["spec"].get("node"))
+    if for_nodes not in (None, is_plain):
         remedy = (
             "has no spec.node; with --nodes, --like needs a machine that has it"
             if for_nodes
-            else "has spec.node, so its copies need Nodes; replace the sheet with --nodes NAME"
+            else "has spec.node, so its copies join no Cluster; remove --cluster"
         )
         raise FivespotError(f"{file}: {machine['metadata']['name']} {remedy}")
-    if not for_nodes and "address" not in machine["spec"]["infrastructureSpec"]["spec"]:
+    if not is_plain and "address" not in machine["spec"]["infrastructureSpec"]["spec"]:
         raise FivespotError(
             f"{file}: {machine['metadata']['name']} has no spec.infrastructureSpec.spec.address; "
             "--like needs a machine that names its host there"
@@ -190,14 +176,19 @@ def pattern_in(
 
 
 def without_state(pattern: FleetPattern) -> tuple[FleetPattern, list[str]]:
-    """Return the pattern without the present state of its host, and the fields that it had."""
+    """Return the pattern without the present state of its host, and its fields that were in use.
+
+    A default is dropped, too: an apply of `killSwitch: false` would undo a kill switch.
+    """
     machine = pattern.machine
-    fields = [
-        path for path, usual in _STATE.items() if value_at(machine, *path.split(".")) not in (None, usual)
-    ]
-    for path in fields:
+    unusual = []
+    for path, usual in _STATE.items():
+        if (value := value_at(machine, *path.split("."))) is None:
+            continue
         machine = without(machine, *path.split("."))
-    return attrs.evolve(pattern, machine=machine), fields
+        if value != usual:
+            unusual.append(path)
+    return attrs.evolve(pattern, machine=machine), unusual
 
 
 def for_cluster(pattern: FleetPattern, cluster: str) -> FleetPattern:

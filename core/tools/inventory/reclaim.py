@@ -59,6 +59,14 @@ def agent_note(machine: Mapping[str, Any], *, has_programs: bool = False) -> str
     return f"{' or '.join(events)} gives a host back only if it runs the node agent" if events else ""
 
 
+def plain_node_notes(machine: Mapping[str, Any], *, has_programs: bool) -> list[str]:
+    """Return what the agent of a plain Node needs, and how its holds end; none without an agent."""
+    if not (note := agent_note(machine, has_programs=has_programs)):
+        return []
+    agent = f"{note}, which gets its settings from the machine; see docs/agent.md"
+    return [agent, *owner_first_notes(machine), *_hold_notes(machine)]
+
+
 def owner_first_notes(machine: Mapping[str, Any]) -> list[str]:
     """Return the step that `ownerFirst` needs on a host; none without the field."""
     if not _reclaim(machine).get("ownerFirst"):
@@ -66,7 +74,7 @@ def owner_first_notes(machine: Mapping[str, Any]) -> list[str]:
     return ["for ownerFirst, an agent that you install by hand needs: 5spot-agent install --owner-first"]
 
 
-def hold_notes(machine: Mapping[str, Any]) -> list[str]:
+def _hold_notes(machine: Mapping[str, Any]) -> list[str]:
     """Return what `awayFor` waits for, and which holds only a person ends."""
     reclaim = _reclaim(machine)
     rejoins = any(reclaim.get(key) for key in _REJOIN_FIELDS)

@@ -7,7 +7,7 @@ import io
 import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import islice, zip_longest
-from typing import Final
+from typing import Final, Protocol
 
 import attrs
 
@@ -15,7 +15,7 @@ from fivespot.core.encodings import office_text
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import listed, one_line
 from fivespot.core.tools.fleet import located
-from fivespot.core.tools.inventory.columns import COLUMNS, EXPORTED, REQUIRED, SPELLINGS
+from fivespot.core.tools.inventory.columns import CLUSTER_API_SHEET, COLUMNS, SPELLINGS, SheetKind
 
 MAX_BYTES: Final = 8 * 2**20
 MAX_ROWS: Final = 10_000
@@ -26,6 +26,13 @@ _HEX: Final = re.compile("X'((?:[0-9a-fA-F]{2})+)'")
 _INVISIBLE: Final = re.compile("[\u200b\ufeff\x1a]")
 _COMMENT: Final = re.compile(r"#|//|(?:;|--|/\*|<!--)\W*\w")
 _FORMULA_ERROR: Final = re.compile(r"#(?:[^a-z#\s]+[!?]|N/?[AV])")
+_NODE_NAME: Final = re.compile(r"[A-Za-z0-9][\w.-]*")
+
+
+class _RowTest(Protocol):
+    """Whether cells look like the row of a host. `is_ditto`: the first line has a quote without text."""
+
+    def __call__(self, cells: Sequence[str], *, is_ditto: bool) -> bool: ...
 
 
 class BadSheet(FivespotError):  # noqa: N818 - a fact about the file
@@ -68,6 +75,7 @@ class Sheet:
     rows: list[SheetRow]
     sources: Mapping[str, str]
     left_out: Mapping[LeftOut, Sequence[int]]
+    kind: SheetKind
 
 
 @attrs.frozen
@@ -96,8 +104,14 @@ def column_name(heading: str) -> str:
     return re.sub(r"[\s_-]+", "_", heading.strip(" #*:").lower())
 
 
-def read_sheet(data: bytes, file: str, mapped: Mapping[str, str], used: Collection[str]) -> Sheet:
-    """Return the rows below the header, which is the first row with a name and an address.
+def read_sheet(
+    data: bytes,
+    file: str,
+    mapped: Mapping[str, str],
+    used: Collection[str],
+    kind: SheetKind = CLUSTER_API_SHEET,
+) -> Sheet:
+    """Return the rows below the header, which is the first row with the required columns.
 
     `mapped` has the heading that the user chose for a column. Both are spelt as by `column_name`.
 
@@ -110,14 +124,15 @@ def read_sheet(data: bytes, file: str, mapped: Mapping[str, str], used: Collecti
     if len(data) > MAX_BYTES:
         raise BadSheet(located(file, 0, f"it holds more than {MAX_BYTES // 2**20} MiB; split it"))
     lines = io.StringIO(_INVISIBLE.sub("", office_text(data)), newline=None).readlines()
-    skipped, delimiter = _find_header(lines, file, mapped)
+    skipped, delimiter = _find_header(lines, file, mapped, kind)
     first, *records = islice(_records(lines, skipped, delimiter, file), MAX_ROWS + 2)
     if len(records) > MAX_ROWS:
         raise BadSheet(located(file, 0, f"it has more than {MAX_ROWS:,} rows; split it"))
     header = _headings(first)
     free = set(header).difference(used, mapped.values())
-    spelt = {name: it for name in SPELLINGS if name not in header for it in SPELLINGS[name] if it in free}
-    sources = spelt | _sources(header, mapped)
+    unnamed = [name for name in SPELLINGS if name in kind.columns and name not in header]
+    spelt = {name: it for name in unnamed for it in SPELLINGS[name] if it in free}
+    sources = spelt | _sources(header, mapped, kind)
     if twice := [name for name in (sources.get(one, one) for one in used) if header.count(name) > 1]:
         raise BadSheet(located(file, first.line, f"two columns are called {twice[0]}; rename one"))
     places = _places(header, sources)
@@ -128,13 +143,17 @@ def read_sheet(data: bytes, file: str, mapped: Mapping[str, str], used: Collecti
     for record in (first, *records):
         is_comment = record is not first and any(_is_comment(record.cell(index)) for index in marked)
         if fault := _stray_quote(
-            record, delimiter, len(header), places["address"], is_no_host=is_comment or record is first
+            record,
+            delimiter,
+            len(header),
+            _row_test(places, len(header), kind),
+            is_no_host=is_comment or record is first,
         ):
             raise BadSheet(located(file, record.line, fault))
         left_out[LeftOut.CONTINUED] += record.later_lines
         if is_comment:
             left_out[LeftOut.COMMENT].append(record.line)
-        elif _missing(headings := _headings(record), mapped):
+        elif not _is_header(headings := _headings(record), header, places, mapped, kind):
             cells = {name: _decoded(cell) for name, index in places.items() if (cell := record.cell(index))}
             rows.append(SheetRow(record.line, cells, tuple(filter(None, record.cells[len(header) :]))))
         elif any(one != other for one, other in zip_longest(headings, header, fillvalue="")):
@@ -148,7 +167,7 @@ def read_sheet(data: bytes, file: str, mapped: Mapping[str, str], used: Collecti
             located(file, first.line, f"there is no row below the header{but}; add one for each host")
         )
     renamed = {column: heading for column, heading in sources.items() if column != heading}
-    return Sheet(rows, renamed, {reason: numbers for reason, numbers in left_out.items() if numbers})
+    return Sheet(rows, renamed, {reason: numbers for reason, numbers in left_out.items() if numbers}, kind)
 
 
 def _places(header: Sequence[str], sources: Mapping[str, str]) -> dict[str, int]:
@@ -176,14 +195,14 @@ def _comment_columns(records: Sequence[_Record], places: Mapping[str, int]) -> s
     return {places["name"]} if is_own and is_value else {places["name"], 0}
 
 
-def _stray_quote(record: _Record, delimiter: str, width: int, address: int, *, is_no_host: bool) -> str:
+def _stray_quote(record: _Record, delimiter: str, width: int, is_host: _RowTest, *, is_no_host: bool) -> str:
     """Return the remedy if two quotes, such as ditto marks, have joined rows or cells; else an empty text.
 
     The CSV is valid then. Rows are joined if several lines of the record look like rows without the quotes.
     """
     if record.later_lines:
         is_ditto = re.search(f'(^|[{delimiter}]) *" *([{delimiter}]|$)', record.texts[0]) is not None
-        is_row = [_is_row(text.split(delimiter), width, address, is_ditto=is_ditto) for text in record.texts]
+        is_row = [is_host(text.split(delimiter), is_ditto=is_ditto) for text in record.texts]
         if (is_no_host or is_row[0]) + sum(is_row[1:]) > 1:
             return (
                 f"a quote makes one cell of the rows up to line {record.later_lines[-1]}; "
@@ -194,22 +213,45 @@ def _stray_quote(record: _Record, delimiter: str, width: int, address: int, *, i
     return ""
 
 
-def _is_row(cells: Sequence[str], width: int, address: int, *, is_ditto: bool) -> bool:
-    """Whether cells have a host's address. `excel` and `node.js` count only after a quote without text."""
-    try:
-        host = COLUMNS["address"].read(cells[address].strip(' "\n'))
-    except (IndexError, ValueError):
+def _row_test(places: Mapping[str, int], width: int, kind: SheetKind) -> _RowTest:
+    """Return the test whether the cells of one line look like the row of a host."""
+
+    def has_address(cells: Sequence[str], *, is_ditto: bool) -> bool:
+        try:
+            host = COLUMNS["address"].read(cells[places["address"]].strip(' "\n'))
+        except (IndexError, ValueError):
+            return False
+        # `excel` and `node.js` count only after a quote without text.
+        return host.count(".") > 1 or ":" in host or (is_ditto and ("." in host or len(cells) >= width))
+
+    def has_name(cells: Sequence[str], *, is_ditto: bool) -> bool:
+        name = "".join(cells[places["name"] : places["name"] + 1]).strip(' "\n')
+        return _NODE_NAME.fullmatch(name) is not None and (is_ditto or len(cells) >= width)
+
+    return has_address if "address" in kind.required else has_name
+
+
+def _is_header(
+    headings: Sequence[str],
+    first: Sequence[str],
+    places: Mapping[str, int],
+    mapped: Mapping[str, str],
+    kind: SheetKind,
+) -> bool:
+    """Whether a record is a header. One cell such as `Node` in another column is only a value."""
+    if _missing(headings, mapped, kind):
         return False
-    return host.count(".") > 1 or ":" in host or (is_ditto and ("." in host or len(cells) >= width))
+    found = {headings.index(it) for it in _sources(headings, mapped, kind).values()}
+    return len(found) > 1 or places["name"] in found or len(set(filter(None, headings)) & set(first)) > 1
 
 
 def _headings(record: _Record) -> list[str]:
     return [column_name(cell) for cell in record.cells]
 
 
-def _missing(header: Collection[str], mapped: Mapping[str, str]) -> list[str]:
+def _missing(header: Collection[str], mapped: Mapping[str, str], kind: SheetKind) -> list[str]:
     """Return the required and the mapped columns that a header lacks."""
-    return [column for column, name in _sources(header, mapped).items() if name not in header]
+    return [column for column, name in _sources(header, mapped, kind).items() if name not in header]
 
 
 def _decoded(cell: str) -> str:
@@ -220,19 +262,18 @@ def _decoded(cell: str) -> str:
     return cell
 
 
-def _sources(header: Collection[str], mapped: Mapping[str, str]) -> dict[str, str]:
+def _sources(header: Collection[str], mapped: Mapping[str, str], kind: SheetKind) -> dict[str, str]:
     """Return the heading of each required and each mapped column. The header may lack it."""
     sources = {}
-    for column in REQUIRED:
-        headings = (column, *EXPORTED[column])
+    for column, known in kind.required.items():
         # In a report of Snipe-IT, Address is a street.
-        if column == "address" and "asset_name" in header and "name" not in header:
-            headings = (*EXPORTED[column], column)
+        is_street = column == "address" and "asset_name" in header and "name" not in header
+        headings = sorted(known, key=lambda it: it == column) if is_street else known
         sources[column] = next((heading for heading in headings if heading in header), column)
     return {**sources, **mapped}
 
 
-def _find_header(lines: list[str], file: str, mapped: Mapping[str, str]) -> tuple[int, str]:
+def _find_header(lines: list[str], file: str, mapped: Mapping[str, str], kind: SheetKind) -> tuple[int, str]:
     """Return the number of lines above the header, and its delimiter."""
     top = lines[:_HEADER_WITHIN]
     candidates: list[tuple[list[str], list[str]]] = []
@@ -241,15 +282,17 @@ def _find_header(lines: list[str], file: str, mapped: Mapping[str, str]) -> tupl
             # A title may have a quote that is not closed.
             with contextlib.suppress(BadSheet):
                 record = next(_records(top, number, delimiter, file), _Record(0, (), ()))
-                if not (missing := _missing(_headings(record), mapped)):
+                if not (missing := _missing(_headings(record), mapped, kind)):
                     return record.line - 1, delimiter
                 candidates.append((missing, list(filter(None, record.cells))))
-    missing, cells = min(candidates, key=lambda one: (len(one[0]), -len(one[1])), default=([*REQUIRED], []))
-    wanted = " and ".join(mapped.get(column, column) for column in dict.fromkeys([*REQUIRED, *missing]))
+    missing, cells = min(
+        candidates, key=lambda one: (len(one[0]), -len(one[1])), default=([*kind.required], [])
+    )
+    wanted = " and ".join(mapped.get(column, column) for column in dict.fromkeys([*kind.required, *missing]))
     found = f"; found {listed([one_line(cell, 40) for cell in cells], 40)}" if cells else ""
     remedy = (
         f"no row has the headings {wanted}{found}; name the right one with --column {missing[0]}=HEADING, "
-        f"or begin the sheet with the line {','.join(REQUIRED)}"
+        f"or begin the sheet with the line {','.join(kind.required)}"
     )
     raise BadSheet(located(file, 0, remedy))
 

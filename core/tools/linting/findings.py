@@ -35,6 +35,7 @@ from fivespot.core.tools.linting.services import service_advice
 from fivespot.core.tools.linting.startup_taint import closed_taint_advice, startup_taint_pitfalls
 from fivespot.core.tools.linting.timing import timing_pitfalls
 from fivespot.core.tools.simulation.schedules import Providers, answer_in
+from fivespot.core.tools.switches import SWITCHES, switch_advice
 from fivespot.core.values import TextEnum, short_repr
 
 
@@ -126,6 +127,7 @@ def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
         *_composites(fleet, providers, at),
         *_timing(fleet, providers, at),
         *_overrides(fleet),
+        *_switches(fleet),
         *_providers(fleet),
     ]
     return tuple(sorted(findings, key=lambda it: (_ORDER.index(it.level), it.file, it.line)))
@@ -285,6 +287,12 @@ def _overrides(fleet: Fleet) -> Iterator[Finding]:
         elif override is not None:
             text = "during this override, the answer of the provider is ignored"
             yield _advice(machine, FIELD, str(override), text, Level.NOTE)
+
+
+def _switches(fleet: Fleet) -> Iterator[Finding]:
+    for machine in fleet.machines:
+        for field in machine.idle_switches:
+            yield _advice(machine, f"spec.{field}", SWITCHES[field], switch_advice(field), Level.NOTE)
 
 
 def _missing(key: tuple[str, str, str], providers: Iterable[tuple[str, str, str]]) -> str:

@@ -15,7 +15,7 @@ import attrs
 from fivespot.adapters.kube.client.config.files import Entry, Files, Merged, listed_paths, merge
 from fivespot.adapters.kube.client.config.plugin import Issued, Plugin, plugin_of
 from fivespot.adapters.kube.client.config.proxy import is_loopback, is_proxy_url, is_url, proxy_of_environment
-from fivespot.adapters.kube.client.errors import NoCluster
+from fivespot.adapters.kube.client.errors import NoCluster, NoKubeconfig
 from fivespot.adapters.kube.client.service_account import InCluster
 from fivespot.core.distributions import DISTRIBUTIONS, Distribution
 from fivespot.core.text import is_one_word, listed
@@ -116,7 +116,7 @@ def find_context(kubeconfig: str | None, choice: ContextChoice, pod: InCluster |
         where = f"no file in $KUBECONFIG exists ({variable})" if variable else "there is no ~/.kube/config"
         where += "" if pod else ", and this process does not run in a pod"
         where = f"{kubeconfig} does not exist" if kubeconfig else where
-        raise NoCluster(f"no kubeconfig found: {where}; {kubeconfig_advice()}")
+        raise NoKubeconfig(f"no kubeconfig found: {where}; {kubeconfig_advice()}")
     return resolve(merged, choice)
 
 

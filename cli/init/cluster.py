@@ -1,0 +1,139 @@
+"""`5spot init SHEET` reads the cluster if it can, and works without one."""
+
+import asyncio
+import os
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Final
+
+import attrs
+import click
+from click.core import ParameterSource
+
+from fivespot.cli.init.pattern import Wish
+from fivespot.cli.options.cluster import ClusterAccess
+from fivespot.cli.terminal import progress
+from fivespot.core.decision.observation import NodeView, PodView
+from fivespot.core.decision.reading.child_cluster import read_node
+from fivespot.core.errors import FivespotError
+from fivespot.core.text import one_line, warning
+from fivespot.core.tools.fleet import DEFAULT_NAMESPACE
+from fivespot.core.tools.inventory.existing import Existing, Manifest, host_of
+from fivespot.core.tools.inventory.node_notes import system_notes
+
+if TYPE_CHECKING:
+    from fivespot.adapters.kube.client.gateway import Gateway
+
+UNCHECKED: Final = (
+    "nothing was printed, because it might replace a schedule or a machine; "
+    "--overwrite prints it all the same, and `kubectl create` replaces nothing"
+)
+_ANSWER_TIMEOUT: Final = 5
+"""Seconds for the first answer of a cluster that the command can do without."""
+_REPLACES: Final = (
+    "an apply replaces schedules and machines of the same names; preview it with `5spot diff FILE`"
+)
+
+
+@attrs.define
+class ClusterReading:
+    """What could be read of a cluster.
+
+    Attributes:
+        existing: by the namespace that a manifest names.
+        namespace: that of the context.
+        nodes: all Nodes by name; None if they were not read.
+        node_labels: all labels of each Node.
+        pods: those of the open Nodes that get their first machine.
+    """
+
+    existing: dict[str | None, Existing] = attrs.field(factory=dict)
+    namespace: str = DEFAULT_NAMESPACE
+    nodes: Mapping[str, NodeView] | None = None
+    node_labels: Mapping[str, Mapping[str, str]] = attrs.field(factory=dict)
+    pods: Mapping[str, Sequence[PodView] | None] = attrs.field(factory=dict)
+    notes: list[str] = attrs.field(factory=list)
+
+    @property
+    def lent(self) -> set[str]:
+        """The hosts that have a machine in a namespace of the sheet."""
+        return {host_of(it) for existing in self.existing.values() for it in existing.here}
+
+
+def unread_note(what: str, why: str) -> str:
+    """Return the note for a cluster, or a part of it, that could not be read."""
+    return warning(f"{what} could not be read, so {_REPLACES}\n  {one_line(why)}")
+
+
+def read_cluster(cluster: ClusterAccess, wish: Wish, machines: Sequence[Manifest]) -> ClusterReading:
+    """Read what the machines could affect.
+
+    Without a kubeconfig, or with `--overwrite`, a failure gives only a note. So it does for Cluster API,
+    unless an option names the cluster: released scripts print such a sheet without one.
+    """
+    from fivespot.adapters.kube.client.errors import NoKubeconfig  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.client.existing import require_answer  # noqa: PLC0415
+
+    source = click.get_current_context().get_parameter_source
+    is_named = ParameterSource.COMMANDLINE in map(source, ("kubeconfig", "context", "acting_as", "as_group"))
+    is_required = (is_named or wish.pattern.is_plain) and not wish.overwrite
+    limit = None if is_required else _ANSWER_TIMEOUT
+    read = ClusterReading()
+
+    async def connect_and_read() -> None:
+        # At a terminal, a person may be logging in through an exec plugin.
+        async with await asyncio.wait_for(cluster.connect(), None if os.isatty(0) else limit) as gateway:
+            read.namespace = gateway.namespace
+            with progress("reading the cluster"):
+                await asyncio.wait_for(require_answer(gateway), limit)
+                await _read_namespaces(gateway, read, wish, machines, is_required=is_required)
+                # With a kubeconfig, the Nodes are those of another cluster.
+                if wish.pattern.is_plain and "kubeconfigSecretRef" not in wish.pattern.machine["spec"]:
+                    await _read_nodes(gateway, read, machines)
+            if read.existing:
+                read.notes.append(f"compared with {gateway.label}")
+
+    try:
+        asyncio.run(connect_and_read())
+    except (FivespotError, TimeoutError) as error:
+        if isinstance(error, NoKubeconfig) and not is_named:
+            read.notes.append(f"there is no kubeconfig, so no cluster was read: {_REPLACES}")
+        elif is_required:
+            raise FivespotError(f"{error}\n{UNCHECKED}") from error
+        else:
+            read.notes.append(unread_note("the cluster", str(error) or f"no answer within {limit} s"))
+    return read
+
+
+async def _read_namespaces(
+    gateway: "Gateway", read: ClusterReading, wish: Wish, machines: Sequence[Manifest], *, is_required: bool
+) -> None:
+    from fivespot.adapters.kube.client import errors, existing  # noqa: PLC0415 - not for --help
+
+    stored = await existing.read_all_machines(gateway)
+    for named in dict.fromkeys(it["metadata"].get("namespace") for it in machines):
+        namespace = named or gateway.namespace
+        try:
+            here = await existing.read_namespace(gateway, namespace, wish.pattern.providers)
+        except errors.Forbidden as error:
+            if is_required:
+                raise
+            read.notes.append(unread_note(f"the namespace {namespace}", str(error)))
+            here = await existing.read_namesakes(gateway, namespace, wish.pattern.providers)
+        others = stored and [it for it in stored if it["metadata"]["namespace"] != namespace]
+        read.existing[named] = Existing(here=here, elsewhere=others)
+
+
+async def _read_nodes(gateway: "Gateway", read: ClusterReading, machines: Sequence[Manifest]) -> None:
+    from fivespot.adapters.kube.client import errors, existing  # noqa: PLC0415 - not for --help
+
+    try:
+        bodies = await existing.read_nodes(gateway)
+    except errors.Forbidden as error:
+        read.notes.append(warning(f"the Nodes could not be read\n  {one_line(str(error))}"))
+        return
+    read.nodes = {name: read_node(body) for name, body in bodies.items()}
+    read.node_labels = {name: body["metadata"].get("labels") or {} for name, body in bodies.items()}
+    names = [name for name in map(host_of, machines) if name in bodies]
+    lent = read.lent
+    read.pods = await existing.read_pods(gateway, [read.nodes[name] for name in names if name not in lent])
+    read.notes += system_notes(bodies[name] for name in names)

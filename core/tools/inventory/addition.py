@@ -1,0 +1,175 @@
+"""Which manifests of `5spot init --nodes` can be applied without a change to anything that the cluster has.
+
+An object that the cluster has exactly so is printed again: `kubectl apply` fails on an empty input.
+New machines follow the cluster's schedule if it has another one of that name. A Node is left out if it has
+a machine already. A machine of another namespace does not count if the Node consents to this one. If the
+user may not list other namespaces, a Node that consents to another one is left out.
+"""
+
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from fivespot.core.bodies import name_of, value_at
+from fivespot.core.decision.observation import NodeView
+from fivespot.core.errors import FivespotError
+from fivespot.core.names import CLAIMED_BY, CONSENT, MACHINE_KIND
+from fivespot.core.text import listed, warning
+from fivespot.core.tools.inventory.existing import (
+    NAMED,
+    RENAME,
+    Existing,
+    Key,
+    Manifest,
+    Output,
+    described,
+    differing_fields,
+    edit_command,
+    full_spec,
+    host_of,
+    key_of,
+    label_of,
+    references_of,
+)
+from fivespot.core.tools.remarks import grouped
+
+_INCOMPLETE: Final = warning(
+    "the output lacks objects, and Flux, Argo CD or `kubectl apply --prune` delete what a file lacks; "
+    "--overwrite prints all objects, and so updates the cluster's machines"
+)
+
+
+def addition(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> Output:
+    """Return the wanted manifests without those that change an object. `nodes` has each machine's Node.
+
+    Raises:
+        FivespotError: nothing is left, or a new provider would give other machines a schedule.
+    """
+    stored = {key_of(each): each for each in existing.here}
+    machines, left_out = _machines(wanted, nodes, existing, stored)
+    providers, kept = _providers(wanted, stored)
+    notes = [warning(f"left out: {why}") for why in [*kept.values(), *[*left_out.values()][:NAMED]]]
+    if more := [*left_out][NAMED:]:
+        notes.append(warning(f"left out for such reasons, too: {', '.join(more)}"))
+    if machines:
+        notes += [_followed(stored[key]) for key in kept]
+    else:
+        providers = [each for each in providers if key_of(each) in stored]
+    if unused := {*map(key_of, wanted.providers)}.difference(map(key_of, providers), kept):
+        names = ", ".join(map(" ".join, sorted(unused)))
+        notes.append(warning(f"not printed, because no printed object names them: {names}"))
+    _require_not_awaited(providers, machines, stored)
+    unchanged = {each["metadata"]["name"] for each in machines if key_of(each) in stored}
+    notes += [_INCOMPLETE] if notes else []
+    if unchanged:
+        notes.append(f"the cluster has these machines exactly so already: {listed(unchanged, NAMED)}")
+    if existing.elsewhere is None and any(CONSENT not in node.labels for node in nodes):
+        notes.append(
+            warning(
+                "it is unknown whether another namespace lends these hosts: you may not list its machines"
+            )
+        )
+    if not machines and not providers:
+        raise FivespotError("\n".join(["nothing to add, so nothing was printed", *notes]))
+    return Output(
+        providers=providers,
+        machines=machines,
+        follows_stored=wanted.follows_stored or bool(kept),
+        notes=[*wanted.notes, *notes],
+    )
+
+
+def _machines(
+    wanted: Output, nodes: Sequence[NodeView], existing: Existing, stored: Mapping[Key, Manifest]
+) -> tuple[list[Manifest], dict[str, str]]:
+    """Return the machines to print, and by name why others are not."""
+    by_host = grouped((*existing.here, *(existing.elsewhere or ())), host_of)
+    machines = []
+    left_out = {}
+    for machine, node in zip(wanted.machines, nodes, strict=True):
+        if (same := stored.get(key_of(machine))) is not None:
+            why = _differs(machine, same)
+        else:
+            naming = by_host.get(node.name, [])
+            why = _lent_by(machine, node, naming, all_known=existing.elsewhere is not None)
+        if why:
+            left_out[machine["metadata"]["name"]] = why
+        else:
+            machines.append(machine)
+    return machines, left_out
+
+
+def _followed(provider: Manifest) -> str:
+    return warning(
+        f"the printed machines follow the cluster's {label_of(provider)} instead: {described(provider)}; "
+        f"for other hours, {RENAME}"
+    )
+
+
+def _providers(wanted: Output, stored: Mapping[Key, Manifest]) -> tuple[list[Manifest], dict[Key, str]]:
+    """Return the providers to print, and why others are not. A composite that stays needs no new members."""
+    unvisited = {key_of(each): each for each in wanted.providers}
+    due, printed, kept = list(references_of(wanted.machines[0])), set(), {}
+    while due:
+        if (provider := unvisited.pop(key := due.pop(), None)) is None:
+            continue
+        if key in stored and (why := _differs(provider, stored[key])):
+            kept[key] = why
+        else:
+            printed.add(key)
+            due += references_of(provider)
+    return [each for each in wanted.providers if key_of(each) in printed], kept
+
+
+def _require_not_awaited(
+    providers: Sequence[Manifest], machines: Sequence[Manifest], stored: Mapping[Key, Manifest]
+) -> None:
+    """Refuse a new provider that a stored object names. Its machines would begin to follow it."""
+    printed = {key_of(each) for each in (*providers, *machines)}
+    new = printed - stored.keys()
+    for key, each in stored.items():
+        if key not in printed and (awaited := new.intersection(references_of(each))):
+            raise FivespotError(
+                f"{label_of(each)} names {' '.join(min(awaited))}, which does not exist, so it would follow "
+                f"the new one; nothing was printed. Create that schedule first, or run "
+                f"{edit_command(each)}, or accept this with --overwrite"
+            )
+
+
+def _differs(manifest: Manifest, stored: Manifest) -> str:
+    """Return why the manifest cannot be applied over the stored object; empty if it changes nothing."""
+    if stored["metadata"].get("deletionTimestamp"):
+        return f"{label_of(stored)} is being deleted; run this command again when it is gone"
+    if not (fields := differing_fields(manifest, stored)):
+        return ""
+    new, old = full_spec(manifest), full_spec(stored)
+    if stored["kind"] == MACHINE_KIND and "spec.node" in fields and "node" in new:
+        return (
+            f"{label_of(stored)} exists for another host, so Node {new['node']['name']} gets no machine; "
+            "choose another namespace with -n, or write a machine with another name"
+        )
+    zone = f" ({old['timezone']})" if old.get("timezone") else ""
+    remedy = f"to change it: {edit_command(stored)}"
+    return f"{label_of(stored)}{zone} exists, and differs in {listed(fields, 5)}; {remedy}"
+
+
+def _lent_by(machine: Manifest, node: NodeView, naming: Sequence[Manifest], *, all_known: bool) -> str:
+    """Return why the Node belongs to another machine; empty if it does not."""
+    namespace, consent = machine["metadata"]["namespace"], node.labels.get(CONSENT)
+    for other in naming:
+        meta = other["metadata"]
+        # With a kubeconfig, the name may mean a Node of another cluster.
+        is_same = _cluster(other) == _cluster(machine) or node.annotations.get(CLAIMED_BY) == name_of(other)
+        # A machine without the consent must not keep the namespace that has it from its Node.
+        if is_same and (meta["namespace"] == namespace or consent != namespace):
+            return f"Node {node.name} has {label_of(other)} already; to change it: {edit_command(other)}"
+    if not all_known and consent not in (None, namespace):
+        return (
+            f"Node {node.name} consents to the namespace {consent}, where a machine may lend it; "
+            "you may not list the machines of all namespaces"
+        )
+    return ""
+
+
+def _cluster(machine: Manifest) -> tuple[str, str] | None:
+    secret = value_at(machine, "spec", "kubeconfigSecretRef", "name")
+    return (machine["metadata"]["namespace"], secret) if secret else None
