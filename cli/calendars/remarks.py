@@ -29,7 +29,7 @@ def event_warnings(file: EventFile, calendar: EventCalendar, margins: Margins) -
 def event_notes(file: EventFile) -> Iterator[str]:
     """Yield notes on the events that are left out or changed, most likely as the user expects."""
     for what, names in (
-        ("left out, because they do not occur in these years, or have a newer version", file.unused),
+        ("left out, because they do not occur on these days, or have a newer version", file.unused),
         ("counted, although they are marked as free or tentative", file.free),
         ("lengthened to whole minutes, or from 23:59 to midnight", file.rounded),
     ):

@@ -1,16 +1,22 @@
 """Read the source of a calendar: an exchange, or an iCalendar file."""
 
-from datetime import timedelta
+from datetime import UTC, date, datetime, timedelta
 from pathlib import Path
+from typing import Final
+
+import click
 
 from fivespot.adapters.calendars.exchanges import ExchangeCalendar, exchange_calendar
 from fivespot.adapters.calendars.ics import EventFile, event_file
 from fivespot.cli.terminal import progress
+from fivespot.core.tools.calendar.coverage import days_of_events
 from fivespot.core.tools.calendar.events import EventCalendar
 from fivespot.core.tools.calendar.margins import REACH, Margins, around_sessions
-from fivespot.core.tools.calendar.origin import Days
+from fivespot.core.tools.calendar.origin import FIRST_YEAR, Days
 from fivespot.core.tools.calendar.sessions import SessionCalendar
 from fivespot.core.zones import zone
+
+_YEARS_AHEAD: Final = 3
 
 
 def read_events(
@@ -22,6 +28,26 @@ def read_events(
         found = event_file(path, where, first, last, margins)
     active = during == "open"
     return found, EventCalendar(events=found.events, zone=found.zone, first=first, last=last, active=active)
+
+
+def days_of_file(path: Path, timezone: str | None, margins: Margins) -> Days:
+    """Return the days from the first event of a file to its last.
+
+    Raises:
+        click.UsageError: its events go on for years, as in a series without an end.
+    """
+    year = datetime.now(UTC).year
+    every_day = date(FIRST_YEAR, 1, 1), date(year + _YEARS_AHEAD, 12, 31)
+    found, _ = read_events(path, timezone, every_day, "closed", margins)
+    if not found.events:
+        return every_day  # the caller says why there is none
+    first, last = days_of_events(found.events, found.zone)
+    if last.year >= every_day[1].year:
+        raise click.UsageError(
+            f"--years is missing, and the events of {path} go on until {last.year} or longer; "
+            f"name the days to print, such as --years {year} or --years {year}-03-01/{year}-07-16"
+        )
+    return first, last
 
 
 def read_sessions(

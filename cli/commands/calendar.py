@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Callable
-from datetime import date, timedelta
+from datetime import timedelta
 from functools import partial
 from pathlib import Path
 from typing import Any, Final
@@ -14,7 +14,7 @@ from fivespot.adapters.calendars.ics import EventFile
 from fivespot.adapters.options import is_given
 from fivespot.cli.calendars.check import compare_manifest
 from fivespot.cli.calendars.remarks import event_notes, event_warnings, zone_warning
-from fivespot.cli.calendars.sources import read_events, read_sessions
+from fivespot.cli.calendars.sources import days_of_file, read_events, read_sessions
 from fivespot.cli.fleets import kustomize_option
 from fivespot.cli.options.instants import SPAN, ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
@@ -23,12 +23,12 @@ from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED, Kind
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import CALENDAR, CALENDAR_DAYS, CALENDAR_DURING, CALENDAR_MARGINS, CALENDAR_SOURCE
 from fivespot.core.text import counted, one_line
+from fivespot.core.tools.calendar.coverage import last_event_remark
 from fivespot.core.tools.calendar.events import EventCalendar, spec_of_events
 from fivespot.core.tools.calendar.margins import Margins
-from fivespot.core.tools.calendar.origin import DURING, FIRST_YEAR, LAST_YEAR, Days
+from fivespot.core.tools.calendar.origin import DURING, Days, read_days
 from fivespot.core.tools.calendar.sessions import SessionCalendar, spec_of_sessions
 
-_YEARS: Final = re.compile(r"([0-9]{4})(?:-([0-9]{4}))?")
 _OVERRIDES_NOTE: Final = (
     "Note: a window that crosses midnight belongs to the day on which it starts, so check yours with `5spot "
     "lint`. For a result that is exact to the minute, add --name, and combine both schedules in a "
@@ -37,20 +37,13 @@ _OVERRIDES_NOTE: Final = (
 
 
 def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> Days | None:
-    """Read `2026` or `2026-2027`."""
+    """Read `2026`, `2026-2027` or `2026-10-12/2027-02-12`."""
     if value is None:
         return None
-    match = _YEARS.fullmatch(value)
-    if match is None:
-        raise click.BadParameter(f"{value!r} is not a range of years; write 2026 or 2026-2027")
-    first, last = int(match[1]), int(match[2] or match[1])
-    if last < first:
-        raise click.BadParameter(f"{value!r} ends before it begins; write the earlier year first")
-    if not FIRST_YEAR <= first <= last <= LAST_YEAR:
-        raise click.BadParameter(
-            f"{value!r} is out of range; write years between {FIRST_YEAR} and {LAST_YEAR}"
-        )
-    return date(first, 1, 1), date(last, 12, 31)
+    try:
+        return read_days(value)
+    except InvalidSpec as error:
+        raise click.BadParameter(f"{value!r} {error.remedy}") from error
 
 
 @click.command("calendar")
@@ -59,7 +52,8 @@ def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> D
     "--years",
     callback=_years,
     metavar="YEARS",
-    help="The years to print: 2026, or 2026-2027.  [default: none; required without --check]",
+    help="The years to print, such as 2026 or 2026-2027; or the days of a term, such as "
+    "2026-10-12/2027-02-12.  [default: with --ics, from the first event to the last; else required]",
 )
 @click.option(
     "--name",
@@ -127,16 +121,20 @@ def command(
     check: str | None,
     output: str,
 ) -> None:
-    """Print an exchange's calendar as a CapitalMarketsSchedule, ready for review and Git.
+    """Print a schedule from a timetable, another iCalendar file, or an exchange's calendar.
 
-    EXCHANGE is a name such as XNYS, XLON or CMES. The schedule opens and closes exactly when the exchange
-    does. With `--during closed --before 90m --after 2h`, it lends from 2 hours after each close until 90
-    minutes before the next open.
+    With --ics and --name, the command prints a TimeBasedSpotSchedule that lends at all times but those of the
+    events, exact to the minute. It ends with the last event, so `lint` and an alert warn before the next
+    term. Without --name, it prints only `overrides` for a schedule of your own. It names the events that it
+    leaves out or cuts.
 
-    With --ics, the command prints the events of an iCalendar file as `overrides` for a schedule of your own.
-    With --name, too, it prints a complete TimeBasedSpotSchedule. That is exact to the minute: combine it with
-    yours in the `allOf` of a CompositeSpotSchedule. The command names the events that it leaves out or cuts,
-    and the years without an event.
+    \b
+      5spot calendar --ics room.ics --name timetable --before 15m \\
+        --timezone Europe/Berlin | kubectl apply -f -
+
+    EXCHANGE is a name such as XNYS, XLON or CMES. Its CapitalMarketsSchedule opens and closes exactly when
+    the exchange does. With `--during closed --before 90m --after 2h`, it lends from 2 hours after each close
+    until 90 minutes before the next open.
 
     Exchanges need the extra `exchanges`, and files the extra `ical`. If one is missing, the command says how
     to install it.
@@ -146,7 +144,7 @@ def command(
     file of that name.
 
     Exit status: 0 if the command succeeds and finds no difference, else 1.
-    """
+    """  # noqa: D301 - \b is click's mark for a block
     given = set(filter(is_given, ctx.params))
     try:
         margins = Margins(before or timedelta(), after or timedelta())
@@ -165,11 +163,9 @@ def command(
             raise click.UsageError("--ics and EXCHANGE exclude each other; remove one of them")
         if namespace is not None and name is None:
             raise click.UsageError("with --ics, --namespace needs --name; add --name, or remove --namespace")
-        if years is None:
-            raise click.UsageError("--years is missing: 5spot calendar --ics FILE --years 2026")
         document = _of_events(
             ics,
-            years,
+            years or days_of_file(ics, timezone, margins),
             name,
             namespace,
             timezone=timezone,
@@ -235,7 +231,10 @@ def _of_events(
     of_zone = zone_warning(source, has_timezone=timezone is not None, has_name=name is not None)
     if of_zone and source.events:
         warnings.insert(0, of_zone)
-    echo_remarks(event_notes(source), warnings=(f"{text}." for text in warnings))
+    last = last_event_remark(calendar, is_schedule=name is not None)
+    echo_remarks(
+        [*event_notes(source), *([last] if last else [])], warnings=(f"{text}." for text in warnings)
+    )
     if not source.events:
         days, left_out = f"between {calendar.first} and {calendar.last}", source.cancelled + source.moments
         raise click.ClickException(

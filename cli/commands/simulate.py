@@ -26,6 +26,7 @@ from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.history import past_warnings
 from fivespot.core.tools.selection import Selection, UnknownMachine
 from fivespot.core.tools.simulation.delays import Delays
+from fivespot.core.tools.simulation.holidays import holiday_warnings
 from fivespot.core.tools.simulation.run import simulate
 from fivespot.core.tools.simulation.script.events import ScriptEvent
 from fivespot.core.tools.simulation.script.reading import read_script
@@ -149,6 +150,7 @@ def command(
             echo_remarks(
                 warnings=(*unknown_answers(fleet, through=instant), *past_warnings(fleet, instant, present()))
             )
+            echo_remarks(warnings=holiday_warnings(fleet, instant, instant))
             with progress("simulating"):
                 print_verdicts(verdicts(fleet, instant), answers(fleet, instant), output, display_tz)
             return
@@ -161,7 +163,9 @@ def command(
             text = "-o csv has the phases of machines, and PATH has no machine; -o json has the providers"
             remarks.append(warning(text))
         echo_remarks([*remarks_of(run, display_tz), *remarks])
-        echo_remarks(warnings=past_warnings(fleet, begin, present()))
+        echo_remarks(
+            warnings=(*past_warnings(fleet, begin, present()), *holiday_warnings(fleet, begin, until))
+        )
     if not is_given("output") and sys.stdout and sys.stdout.isatty():
         output = "calendar"
     if output == "calendar":

@@ -18,12 +18,14 @@ from fivespot.core.api.schema import schema_of
 from fivespot.core.instant import FIRST_SECOND, format_instant, from_seconds, seconds
 from fivespot.core.schedule import grammar
 from fivespot.core.schedule.closed_dates import dates_still_open
+from fivespot.core.schedule.dated import BEGINNING
 from fivespot.core.schedule.dates import Days, days_of, format_clock, format_day
 from fivespot.core.schedule.engine import Schedule
 from fivespot.core.schedule.gaps import short_gaps
 from fivespot.core.schedule.line import DAY, Line
 from fivespot.core.schedule.offsets import offsets
 from fivespot.core.schedule.precedence import line_for
+from fivespot.core.schedule.reopened import reopened_holidays
 from fivespot.core.schedule.spec import ScheduleSpec, read_spec
 from fivespot.core.text import counted
 
@@ -60,6 +62,7 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
     written: Mapping[str, Any] = without_nulls(schema_of(model), spec)
     line = line_for(checked)
     today = seconds(at) // DAY if at is not None else None
+    from_today = Days(BEGINNING if today is None else today, -BEGINNING)
     return [
         *_timezone(checked),
         *_hours(checked, written),
@@ -69,6 +72,7 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
         *_early_closes(written),
         *_overrides(checked, written),
         *(Advice(*found, usual=True) for found in dates_still_open(checked, line, today)),
+        *(Advice(*found, usual=True) for found in reopened_holidays(checked, from_today)),
         *_never(checked, line, at),
         *_folds(checked, line, at),
     ]

@@ -204,7 +204,6 @@ def test_file_without_events_in_the_years_is_an_error(freeze: Path) -> None:
     ("arguments", "words"),
     [
         (("XNYS", "--ics", "FILE", "--years", "2026"), "--ics and EXCHANGE exclude each other"),
-        (("--ics", "FILE"), "--years is missing"),
         (("--ics", "FILE", "--years", "2026", "-n", "floor-2"), "--namespace needs --name"),
         (
             ("--ics", "FILE", "--years", "2026", "--name", "Year_End"),
@@ -230,6 +229,11 @@ PACIFIC = "America/Los_Angeles"
 def defined(name: str) -> str:
     rule = "BEGIN:STANDARD\nDTSTART:16010101T020000\nTZOFFSETFROM:-0700\nTZOFFSETTO:-0800\nEND:STANDARD"
     return f"BEGIN:VTIMEZONE\nTZID:{name}\n{rule}\nEND:VTIMEZONE"
+
+
+def other_remarks(done: Ended) -> list[str]:
+    """Return the lines of standard error, but for the one that names the day of the last event."""
+    return [line for line in done.err.splitlines() if "the last event ends" not in line]
 
 
 def of_file(path: Path, head: str, times: str, *arguments: str) -> Ended:
@@ -260,7 +264,7 @@ def test_days_are_in_the_zone_of_the_file(freeze: Path, head: str, times: str, z
         zone or "UTC",
         [{"dates": ["2026-03-17"], "windows": []}],
     )
-    assert done.err == "" if zone else "read in UTC; add --timezone" in done.err
+    assert not other_remarks(done) if zone else "read in UTC; add --timezone" in done.err
 
 
 @pytest.mark.parametrize(("zone", "warns"), [("Europe/Berlin", True), ("US/Pacific", False)])
@@ -271,7 +275,7 @@ def test_chosen_zone_wins_over_that_of_the_file(freeze: Path, zone: str, warns: 
 
 def test_file_of_instants_stays_in_utc_without_a_warning(freeze: Path) -> None:
     done = of_file(freeze, f"X-WR-TIMEZONE:{PACIFIC}", "DTSTART:20260317T100000Z\nDURATION:PT1H")
-    assert (yaml.safe_load(done.out)["spec"]["timezone"], done.err) == ("UTC", "")
+    assert (yaml.safe_load(done.out)["spec"]["timezone"], other_remarks(done)) == ("UTC", [])
 
 
 def test_overrides_in_utc_come_with_a_warning(freeze: Path) -> None:

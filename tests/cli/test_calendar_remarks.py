@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from tests.cli.running import Ended, one_line, run
-from tests.cli.test_calendar_events import ZONE, defined
+from tests.cli.test_calendar_events import ZONE, defined, other_remarks
 
 
 def event(lines: str, name: str = "Audit", kind: str = "VEVENT") -> str:
@@ -45,14 +45,18 @@ def test_each_change_of_an_event_is_named(tmp_path: Path, subtests: pytest.Subte
     ):
         with subtests.test(words):
             done = convert(tmp_path, EXAM + body, *ZONE)
-            assert (done.status, done.err.count("\n"), "Exam" in done.err) == (0, 1, False)
+            said = other_remarks(done)
+            assert (done.status, len(said), "Exam" in done.err) == (0, 1, False)
             assert one_line(done.err, "Audit", words).startswith(level)
 
 
 def test_events_that_are_read_whole_get_no_remark(tmp_path: Path) -> None:
     series = event(f"{HOUR} RRULE:FREQ=MONTHLY EXDATE:20270401T100000 BEGIN:VALARM END:VALARM")
     edges = event("DTSTART:20270101", "First") + event("DTSTART:20271231", "Last")
-    assert convert(tmp_path, EXAM + EXAM + series + edges, *ZONE).err == ""
+    assert (
+        convert(tmp_path, EXAM + EXAM + series + edges, *ZONE).err
+        == "Note: the last event ends on 2027-12-31.\n"
+    )
     assert "is cut from Last" in convert(tmp_path, edges, *ZONE, "--after", "1h").err
 
 
@@ -81,4 +85,4 @@ def test_margins_lengthen_an_event_without_length(tmp_path: Path) -> None:
 def test_zone_of_one_meeting_comes_with_a_warning(tmp_path: Path, head: str, year: int) -> None:
     body = f"{head}\n{EXAM}" + event(f"DTSTART;TZID=Asia/Tokyo:{year}0301T100000 DURATION:PT1H")
     one_line(convert(tmp_path, body).err, "Warning", "read in Asia/Tokyo; add --timezone")
-    assert "Warning" not in convert(tmp_path, body, *ZONE).err
+    assert "Warning" not in str(other_remarks(convert(tmp_path, body, *ZONE)))

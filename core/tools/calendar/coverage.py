@@ -1,10 +1,41 @@
-"""Where the years of a calendar and its events do not agree: cut events, and years without an event."""
+"""Where the days of a calendar and its events do not agree: cut events, and times without an event."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from datetime import date, timedelta
+from typing import Final
+from zoneinfo import ZoneInfo
 
-from fivespot.core.tools.calendar.events import EventCalendar
+from fivespot.core.schedule.calendar_end import NOTICE
+from fivespot.core.text import warning
+from fivespot.core.tools.calendar.events import CalendarEvent, EventCalendar
 from fivespot.core.tools.calendar.intervals import span
+from fivespot.core.tools.calendar.origin import Days
+
+_DAY: Final = timedelta(days=1)
+
+
+def days_of_events(events: Collection[CalendarEvent], zone: ZoneInfo) -> Days:
+    """Return the first and the last day that one of the events touches."""
+    start = min(event.start for event in events)
+    end = max(event.end for event in events) - timedelta.resolution
+    return start.astimezone(zone).date(), end.astimezone(zone).date()
+
+
+def last_event_remark(calendar: EventCalendar, *, is_schedule: bool) -> str:
+    """Return the remark that names the day of the last event; empty if that is none, or a cut one.
+
+    It is a warning if a whole schedule goes on for so long that the warning of its end would come too late.
+    """
+    if not calendar.events or (last := days_of_events(calendar.events, calendar.zone)[1]) > calendar.last:
+        return ""
+    if calendar.last - last <= NOTICE or not is_schedule:
+        return f"Note: the last event ends on {last}."
+    state = "closed" if calendar.active else "open"
+    return warning(
+        f"the last event ends on {last}, but the schedule claims to know the days until {calendar.last}, "
+        f"and is {state} on them; if the file has only one term, leave out --years, or write --years "
+        f"{calendar.first}/{last}, so that lint and the alert warn before the next term."
+    )
 
 
 def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:
@@ -13,12 +44,12 @@ def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:
     for edge, side in ((begins, f"before {calendar.first}"), (ends, f"after {calendar.last}")):
         if cut := [event for event in events if event.start < edge < event.end]:
             names = ", ".join(dict.fromkeys(event.label for event in cut))
-            start = min(event.start for event in cut).astimezone(zone)
-            end = (max(event.end for event in cut) - timedelta.resolution).astimezone(zone)
-            reach = f"from {start.date()}" if edge == begins else f"until {end.date()}"
-            year = calendar.first.year - 1 if edge == begins else calendar.last.year + 1
-            yield f"the time {side} is cut from {names} ({reach}); to keep it, add {year} to --years"
-    years = range(calendar.first.year, calendar.last.year + 1)
+            first, last = days_of_events(cut, zone)
+            reach = f"from {first}" if edge == begins else f"until {last}"
+            beyond = calendar.first - _DAY if edge == begins else calendar.last + _DAY
+            more = "those days" if calendar.first.year <= beyond.year <= calendar.last.year else beyond.year
+            yield f"the time {side} is cut from {names} ({reach}); to keep it, add {more} to --years"
+    years = range((calendar.first - _DAY).year + 1, (calendar.last + _DAY).year)
     if events and (empty := [str(year) for year in years if not _has_events(calendar, year)]):
         state = "closed" if calendar.active else "open"
         yield (

@@ -20,6 +20,29 @@ FIRST_YEAR: Final = 1970
 LAST_YEAR: Final = 2199
 Days = tuple[date, date]
 """The first and the last day, both included."""
+_YEARS: Final = re.compile(r"([0-9]{4})(?:-([0-9]{4}))?")
+_DATES: Final = re.compile(r"([0-9]{4}-[0-9]{2}-[0-9]{2})/([0-9]{4}-[0-9]{2}-[0-9]{2})")
+
+
+def read_days(text: str) -> Days:
+    """Return the days of `2026`, `2026-2027` or `2026-10-12/2027-02-12`. Raise InvalidSpec otherwise."""
+    if years := _YEARS.fullmatch(text):
+        ends = f"{years[1]}-01-01", f"{years[2] or years[1]}-12-31"
+    elif dates := _DATES.fullmatch(text):
+        ends = dates[1], dates[2]
+    else:
+        remedy = "is not a range of years or days; write 2026 or 2026-2027, or 2026-10-12/2027-02-12"
+        raise InvalidSpec("", text, remedy)
+    if ends[1] < ends[0]:
+        raise InvalidSpec(
+            "", text, f"ends before it begins; write the earlier {'year' if years else 'day'} first"
+        )
+    if not all(FIRST_YEAR <= int(it[:4]) <= LAST_YEAR for it in ends):
+        raise InvalidSpec("", text, f"is out of range; write years between {FIRST_YEAR} and {LAST_YEAR}")
+    try:
+        return date.fromisoformat(ends[0]), date.fromisoformat(ends[1])
+    except ValueError as error:
+        raise InvalidSpec("", text, f"has no such day: {error}") from error
 
 
 @attrs.frozen
@@ -44,11 +67,10 @@ class CalendarOrigin:
         return days, during, margins
 
     def _days(self) -> Days:
-        first, _, last = self.annotations.get(CALENDAR_DAYS, "").partition("/")
-        with suppress(ValueError):
-            days = date.fromisoformat(first), date.fromisoformat(last)
-            if days[0] <= days[1] and days[0].year >= FIRST_YEAR and days[1].year <= LAST_YEAR:
-                return days
+        text = self.annotations.get(CALENDAR_DAYS, "")
+        if _DATES.fullmatch(text):
+            with suppress(InvalidSpec):
+                return read_days(text)
         example = f"such as 2026-01-01/2027-12-31, between {FIRST_YEAR} and {LAST_YEAR}"
         raise self._invalid(CALENDAR_DAYS, f"write the first and the last day, {example}")
 

@@ -1,0 +1,80 @@
+"""A timetable ends with its term, and `lint` and `simulate` name the holidays that a class cancels."""
+
+from pathlib import Path
+
+import pytest
+import yaml
+
+from fivespot.core.names import CALENDAR_DAYS
+from tests.cli.running import Ended, lines, one_line, run, written
+from tests.cli.test_calendar_remarks import event
+from tests.support.desks import plain_desk
+
+CLASS = "DTSTART:20251013T080000Z DURATION:PT2H RRULE:FREQ=WEEKLY"
+TERM = event(f"{CLASS};UNTIL=20260210T000000Z", "Numerics")
+
+
+def convert(folder: Path, body: str, *flags: str) -> Ended:
+    (path := folder / "room.ics").write_text(f"BEGIN:VCALENDAR\n{body}END:VCALENDAR\n")
+    return run("calendar", "--ics", path, "--name", "nights", "--timezone", "Europe/Berlin", *flags)
+
+
+def days_of(ended: Ended) -> str:
+    return yaml.safe_load(ended.out)["metadata"]["annotations"][CALENDAR_DAYS]
+
+
+def test_timetable_ends_with_its_last_event(tmp_path: Path) -> None:
+    ended = convert(tmp_path, TERM)
+    assert (days_of(ended), ended.err) == (
+        "2025-10-13/2026-02-09",
+        "Note: the last event ends on 2026-02-09.\n",
+    )
+    (manifest := tmp_path / "timetable.yaml").write_text(ended.out)
+    assert "the calendar ends on 2026-02-09" in run("lint", manifest, "--at", "2026-01-15").out
+    assert "the calendar end" not in run("lint", manifest, "--at", "2026-01-05").out
+    assert run("calendar", "--check", manifest, "--ics", tmp_path / "room.ics").status == 0
+
+
+def test_years_beyond_the_term_get_a_warning_with_its_days(tmp_path: Path) -> None:
+    ended = convert(tmp_path, TERM, "--years", "2026")
+    assert days_of(ended) == "2026-01-01/2026-12-31"
+    assert one_line(ended.err, "Warning: the last event ends on 2026-02-09", "--years 2026-01-01/2026-02-09")
+    advised = convert(tmp_path, TERM, "--years", "2025-12-20/2026-02-09")
+    assert (days_of(advised), "Warning" in advised.err) == ("2025-12-20/2026-02-09", False)
+
+
+def test_series_without_an_end_needs_its_days(tmp_path: Path) -> None:
+    ended = convert(tmp_path, event(CLASS))
+    assert (ended.status, ended.out, "--years is missing" in ended.err) == (2, "", True)
+
+
+@pytest.mark.parametrize(
+    ("days", "said"),
+    [
+        ("2026-02-30/2026-03-01", "has no such day"),
+        ("2026-03-02/2026-03-01", "write the earlier day first"),
+        ("2026-03-01", "2026-10-12/2027-02-12"),
+        ("1026-03-01/2026-03-01", "out of range"),
+    ],
+)
+def test_wrong_days_are_refused(tmp_path: Path, days: str, said: str) -> None:
+    ended = convert(tmp_path, TERM, "--years", days)
+    assert (ended.status, said in ended.err) == (2, True)
+
+
+def test_holiday_that_a_class_cancels_is_named(tmp_path: Path) -> None:
+    timetable = yaml.safe_load(convert(tmp_path, TERM).out)
+    timetable["spec"]["holidays"] = ["2026-01-26/2026-02-03", "2026-01-20"]
+    timetable["spec"]["overrides"].append({"dates": ["2026-01-28"], "windows": []})
+    fleet = written(tmp_path, timetable, plain_desk("desk-1"))
+    linted = run("lint", "--strict", fleet, "--at", "2026-01-05")
+    assert linted.status == 0
+    assert one_line(linted.out, "no effect on", ": note: ", "holidays[0]", "on 2026-01-26, 2026-02-02: ")
+    assert "no effect" not in run("lint", fleet, "--at", "2026-02-04").out
+    for when, dates in {
+        "--from 2026-01-25": ["2026-01-26"],
+        "--at 2026-02-02T00:30": ["2026-02-02"],
+        "--from 2026-01-12": [],
+    }.items():
+        said = lines(run("simulate", fleet, *when.split()).err, "Warning: ", "no effect on")
+        assert [line.split("no effect on ")[1].partition(":")[0] for line in said] == dates
