@@ -23,6 +23,7 @@ from fivespot.core.names import (
     MEMORY_TAINT,
 )
 from fivespot.core.text import counted, listed
+from fivespot.core.tools.doctor.add_ons import Rebooter, rebooter, serves_pods
 from fivespot.core.tools.doctor.checks import Diagnosis, ok, warning
 from fivespot.core.tools.doctor.deployments import APPS
 from fivespot.core.tools.doctor.scheduling import Barrier, Object, barriers, selects, tolerates
@@ -47,14 +48,20 @@ def daemon_sets(
     specs = {machine.intent.node_name: machine.spec for machine in machines}
     desks = [_desk(node, specs.get(name_of(node))) for node in nodes]
     there: list[Object] = []
-    kept_off: dict[frozenset[str], list[str]] = {}
+    kept_off: dict[tuple[frozenset[str], bool], list[str]] = {}
+    findings = []
     for each in found:
-        missing = [_untolerated(each, desk.ours) for desk in desks if _belongs_on(each, desk)]
-        if keys := frozenset[str]().union(*missing):
-            kept_off.setdefault(keys, []).append(name_of(each))
-        if any(keys <= _PASSING or _is_misscheduled(each) for keys in missing):
+        missing = {name_of(it.node): _untolerated(each, it.ours) for it in desks if _belongs_on(each, it)}
+        reached = [node for node, keys in missing.items() if keys <= _PASSING or _is_misscheduled(each)]
+        if add_on := rebooter(each):
+            findings += [_reboots(subject, name_of(each), add_on, reached)] if reached else []
+            continue
+        if keys := frozenset[str]().union(*missing.values()):
+            kept_off.setdefault((keys, serves_pods(each)), []).append(name_of(each))
+        if reached:
             there.append(each)
-    findings = [_kept_off(subject, keys, names) for keys, names in kept_off.items()]
+    for (keys, is_needed), names in kept_off.items():
+        findings.append(_kept_off(subject, keys, names, is_needed=is_needed))
     # The rollout of our agent reaches only lent Nodes, so no server waits for it.
     if names := [name_of(each) for each in there if _rolls_one_by_one(each) and not is_agent(each)]:
         text = f"one lent Node that sleeps stops the rollout of these on all Nodes: {listed(names, _NAMED)}"
@@ -126,7 +133,15 @@ def _desk(node: Object, spec: ScheduledMachineSpec | None) -> _Desk:
     return _Desk(node, ours, present - ours)
 
 
-def _kept_off(subject: str, keys: frozenset[str], names: Sequence[str]) -> Diagnosis:
+def _reboots(subject: str, name: str, add_on: Rebooter, nodes: Sequence[str]) -> Diagnosis:
+    text = (
+        f"{name} reboots a host {add_on.when}, which ends its owner's open programs; "
+        f"it can run on {listed(nodes, _NAMED)}"
+    )
+    return warning(subject, text, add_on.remedy.format(nodes=" ".join(nodes)))
+
+
+def _kept_off(subject: str, keys: frozenset[str], names: Sequence[str], *, is_needed: bool) -> Diagnosis:
     if lasting := keys - _PASSING:
         effect = f"select a lent Node, but get no new pod there, because of the taint {listed(lasting)}"
     elif CLOSED_TAINT in keys:
@@ -134,9 +149,13 @@ def _kept_off(subject: str, keys: frozenset[str], names: Sequence[str]) -> Diagn
     else:
         effect = f"get no new pod while a Node has the taint {' or '.join(sorted(keys))}"
     tolerations = ", ".join(f"{{key: {key}, operator: Exists}}" for key in sorted(keys))
-    fix = f"add the toleration{'s' if len(keys) > 1 else ''} {tolerations}, or keep them off these Nodes"
-    if lasting:
-        fix += " with a node affinity"
+    add = f"add the toleration{'s' if len(keys) > 1 else ''} {tolerations}"
+    fix = f"the pods of a host need them for network, storage or devices, so {add}"
+    if not is_needed:
+        fix = (
+            "keep them off these Nodes with a node affinity. Only if the pods of a host need one, "
+            f"and it never reboots a host, {add}"
+        )
     return warning(subject, f"these {effect}: {listed(names, _NAMED)}", fix)
 
 

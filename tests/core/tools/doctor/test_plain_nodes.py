@@ -15,7 +15,7 @@ from fivespot.core.tools.doctor.checks import Grade
 from fivespot.core.tools.doctor.plain_nodes import agents, daemon_sets, own_pods
 from tests.support.builders import changed, scheduled_machine
 
-CLOSED, STUCK = "add the toleration", "set updateStrategy"
+CLOSED, STUCK = "keep", "set"
 LENT = {"key": "lent", "value": "true", "effect": "NoSchedule"}
 ASLEEP = {"key": "node.kubernetes.io/unreachable", "effect": "NoSchedule"}
 DESK = {
@@ -71,7 +71,7 @@ def test_daemon_set_is_named_only_if_it_needs_a_change(subtests: pytest.Subtests
         with subtests.test(str(changes)):
             found = daemon_sets([changed(NETWORK, changes)], [DESK], "DaemonSets")
             warnings = [each for each in found if each.level is not Grade.OK]
-            assert [each.fix[: len(CLOSED)] for each in warnings] == fixes
+            assert [each.fix.split()[0] for each in warnings] == fixes
             assert all(each.message.endswith(": kube-system/network") for each in warnings)
 
 
@@ -154,3 +154,39 @@ def test_only_our_pods_on_consenting_nodes_are_named() -> None:
     (found,) = own_pods(pods, [DESK, {"metadata": {"name": "server"}}])
     assert (found.subject, found.fix) == ("Pod ours/a", "kubectl delete pod a -n ours")
     assert own_pods(pods, [DESK], movable=False)[0].fix.startswith("first let another Node take it")
+
+
+def test_tolerations_are_advised_only_for_what_pods_need() -> None:
+    def mounting(name: str, path: str) -> dict[str, Any]:
+        return changed(NETWORK, {"metadata.name": name, f"{POD}.volumes": [{"hostPath": {"path": path}}]})
+
+    paths = {"cni": "/etc/cni/net.d", "csi": "/var/lib/k0s/kubelet/plugins_registry", "logs": "/var/log"}
+    needed, other = daemon_sets([mounting(*each) for each in paths.items()], [DESK], "DaemonSets")
+    assert needed.message.endswith(": kube-system/cni, kube-system/csi")
+    assert needed.fix.startswith("the pods of a host need them")
+    assert (other.message.endswith(": kube-system/logs"), other.fix.startswith("keep them off")) == (
+        True,
+        True,
+    )
+
+
+@pytest.mark.parametrize(
+    ("name", "pulled", "remedy"),
+    [
+        ("patching", "example.com/kubereboot/kured:1.20.0", "node affinity"),
+        ("self-node-remediation-ds", "example.com/a", "node desk-7 remediation.medik8s.io/exclude-from-"),
+    ],
+)
+def test_add_on_that_reboots_is_named_only_where_it_runs(name: str, pulled: str, remedy: str) -> None:
+    add_on = changed(NETWORK, {"metadata.name": name, f"{POD}.containers": [{"image": pulled}]})
+    tainted = changed(DESK, {"spec.taints": [{"key": names.LENT, "effect": "NoSchedule"}]})
+    for changes, desk, warns in (
+        ({}, DESK, True),
+        (TOLERANT, tainted, True),
+        ({"status.numberMisscheduled": 1}, tainted, True),
+        ({}, tainted, False),
+        (TOLERANT | required(role("NotIn", "desk")), DESK, False),
+    ):
+        (found,) = daemon_sets([changed(add_on, changes)], [desk], "DaemonSets")
+        assert ("reboots a host" in found.message, remedy in found.fix) == (warns, warns)
+        assert "toleration" not in found.fix

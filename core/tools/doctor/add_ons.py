@@ -1,0 +1,41 @@
+"""What the DaemonSet of an add-on does to a host: reboot it, or serve its pods."""
+
+import re
+from typing import Final, NamedTuple
+
+from fivespot.core.tools.doctor.scheduling import Object
+
+
+class Rebooter(NamedTuple):
+    """An add-on that reboots hosts: a word of its name or image, when it does so, and how to keep it off."""
+
+    word: str
+    when: str
+    remedy: str
+
+
+_REBOOTERS: Final = (
+    Rebooter("kured", "after an update", "keep it off these Nodes with a node affinity"),
+    Rebooter(
+        "self-node-remediation",
+        "when it has lost the network",
+        "kubectl label node {nodes} remediation.medik8s.io/exclude-from-remediation=true",
+    ),
+)
+_SERVES_PODS: Final = re.compile(
+    r"/cni(/|$)|/kubelet/(plugins|plugins_registry|device-plugins)(/|$)|^/run/xtables\.lock$"
+)
+"""The paths of a host that plugins for network, storage and devices mount, and kube-proxy."""
+
+
+def rebooter(daemon_set: Object) -> Rebooter | None:
+    """Return the add-on that reboots hosts, if this is its DaemonSet."""
+    containers = daemon_set["spec"]["template"]["spec"].get("containers") or ()
+    names = " ".join([daemon_set["metadata"]["name"], *(each.get("image") or "" for each in containers)])
+    return next((it for it in _REBOOTERS if re.search(rf"\b{it.word}\b", names)), None)
+
+
+def serves_pods(daemon_set: Object) -> bool:
+    """Whether the pods of a host get their network, storage or devices from this DaemonSet."""
+    volumes = daemon_set["spec"]["template"]["spec"].get("volumes") or ()
+    return any(_SERVES_PODS.search(each.get("hostPath", {}).get("path", "")) for each in volumes)
