@@ -10,7 +10,7 @@ from typing import Final
 from fivespot.adapters.node.originals import kernel_text
 from fivespot.adapters.node.procfs import Procfs
 from fivespot.core.agent.matching.process import is_pod_cgroup
-from fivespot.core.agent.owner.obstacles import GNOME, IdleTimes, idle_times
+from fivespot.core.agent.owner.obstacles import GNOME, REMOTE_DESKTOPS, IdleTimes, idle_times
 
 _CHOOSE_SETTINGS: Final = (
     "HOME",
@@ -44,6 +44,17 @@ def host_processes(procfs: Procfs, name: str) -> Iterator[Path]:
             is_named = kernel_text(folder / "comm").strip() == name
             if is_named and not is_pod_cgroup(kernel_text(folder / "cgroup").encode()):
                 yield folder
+
+
+def remote_desktops(procfs: Procfs, matched: Collection[int]) -> list[tuple[str, int]]:
+    """Return the name and the uid of each server of a remote desktop, but for the processes of these ids."""
+    found = []
+    for name in REMOTE_DESKTOPS:
+        for folder in host_processes(procfs, name):
+            if int(folder.name) not in matched:
+                with suppress(OSError):
+                    found.append((name, folder.stat().st_uid))
+    return found
 
 
 def _times_of(environment: bytes | None, uid: int, gid: int) -> IdleTimes | None:

@@ -56,7 +56,8 @@ def command(options: Options) -> None:
         config = error
     # The test of the configuration reports its problem. The others go on with the defaults.
     usable = config if isinstance(config, AgentConfig) else AgentConfig()
-    node, matches = _read_node(options), list[str]()
+    node = _read_node(options)
+    matches: dict[int, str] = {}
     tests = (
         ("configuration", _configuration(options, config)),
         ("processes", _processes(options, usable, node, matches)),
@@ -111,9 +112,9 @@ def _configuration(options: Options, config: AgentConfig | FivespotError) -> Ite
 
 
 def _processes(
-    options: Options, config: AgentConfig, node: NodeState | None, matches: list[str]
+    options: Options, config: AgentConfig, node: NodeState | None, matches: dict[int, str]
 ) -> Iterator[str]:
-    """Yield the lines of the test, and add the entries that match to `matches`."""
+    """Yield the lines of the test, and add the entries that match to `matches`, by process id."""
     if problem := options.procfs.hidden_problem():
         raise FivespotError(problem)
     surveyed = survey(config, options.procfs)
@@ -121,7 +122,7 @@ def _processes(
     when = "when a loan begins" if node is not None and node.closed else "at once"
     for each in surveyed.found:
         if isinstance(each.answer, Hit):
-            matches.append(each.answer.pattern)
+            matches[each.facts.pid] = each.answer.pattern
             by = f" of {each.details.user}" if each.details else ""
             yield (
                 f"{each.answer.pattern} runs now (process {each.facts.pid}{by}): "
@@ -154,7 +155,7 @@ def _logind(config: AgentConfig) -> Iterator[str]:
 
 
 def _obstacles(
-    options: Options, config: AgentConfig, node: NodeState | None, matches: list[str]
+    options: Options, config: AgentConfig, node: NodeState | None, matches: dict[int, str]
 ) -> list[str]:
     from fivespot.agent.commands.check.desk import read_desk  # noqa: PLC0415 - saves memory in `run`
     from fivespot.agent.commands.check.owner_first import owner_first_warnings  # noqa: PLC0415 - the same

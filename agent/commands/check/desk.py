@@ -1,12 +1,12 @@
 """Collects what the host shows for the warnings of `5spot-agent check`."""
 
-from collections.abc import Collection
+from collections.abc import Mapping
 from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
 
 from fivespot.adapters.node.bus import BusError
-from fivespot.adapters.node.desktop import desktop_programs, host_processes
+from fivespot.adapters.node.desktop import desktop_programs, host_processes, remote_desktops
 from fivespot.adapters.node.files import read_file
 from fivespot.adapters.node.logind import sessions
 from fivespot.adapters.node.power import has_alarm_clock, power_supplies
@@ -21,8 +21,11 @@ from fivespot.core.agent.owner.sleep import needed_sleep
 from fivespot.core.agent.owner.waking import next_alarm
 
 
-def read_desk(procfs: Procfs, node: NodeState | None, matches: Collection[str], *, on_unlock: bool) -> Desk:
-    """Return the desk. Without logind it has no sessions: the tests of `check` report that."""
+def read_desk(procfs: Procfs, node: NodeState | None, matches: Mapping[int, str], *, on_unlock: bool) -> Desk:
+    """Return the desk. Without logind it has no sessions: the tests of `check` report that.
+
+    `matches` has the entry of each process that matches, by its id.
+    """
     now, found, closed = datetime.now(UTC), [], Lid.OPEN
     with suppress(BusError):
         found, closed = sessions(), lid()
@@ -35,7 +38,8 @@ def read_desk(procfs: Procfs, node: NodeState | None, matches: Collection[str], 
         sessions=found,
         programs=programs,
         gnome=gnome,
-        matches=matches,
+        matches=list(matches.values()),
+        remote_desktops=remote_desktops(procfs, matches),
         needed=needed_sleep(closed, on_battery=is_on_battery(power_supplies())),
         has_alarm_clock=has_alarm_clock(),
         has_timer=next_alarm(node, now) is None or has_timer(),

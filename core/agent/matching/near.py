@@ -1,6 +1,7 @@
 """Explain why a process does not match although a person may expect it, for `5spot-agent match`."""
 
 import enum
+import re
 
 import attrs
 
@@ -38,6 +39,8 @@ class Nearness(enum.StrEnum):
     """It would match, but an `except:` entry matches it, too."""
     INEXACT = "not exact"
     """It would match without `exact:`."""
+    NUMBER = "number after the name"
+    """Its name is the pattern and a number, as `idea64` is for `idea`."""
 
 
 @attrs.frozen
@@ -63,6 +66,11 @@ class NearMisses:
             for pattern in config.patterns
             if not (pattern.in_command_line or pattern.exception) and len(pattern.text.encode()) > COMM_BYTES
         ]
+        self._numbered = [
+            (re.compile(re.escape(pattern.text.encode()) + rb"[0-9]", re.IGNORECASE), pattern.text)
+            for pattern in config.patterns
+            if not (pattern.in_command_line or pattern.exception)
+        ]
 
     def of(self, facts: ProcessFacts, itself: Itself = NOBODY) -> NearMiss | None:
         """Return the near miss of a process; None if it matches, or resembles no pattern."""
@@ -81,6 +89,7 @@ class NearMisses:
             or self._hit_of(self._inexact, facts, itself, Nearness.INEXACT)
             or self._truncated(facts)
             or self._wrapper(facts)
+            or self._with_number(facts)
         )
 
     @staticmethod
@@ -91,6 +100,14 @@ class NearMisses:
     def _truncated(self, facts: ProcessFacts) -> NearMiss | None:
         found = next((pattern for start, pattern in self._longer if start == facts.comm), None)
         return NearMiss(found, Nearness.TRUNCATED) if found else None
+
+    def _with_number(self, facts: ProcessFacts) -> NearMiss | None:
+        if facts.in_pod:
+            return None
+        exe, operands = names_of(facts)
+        names = (facts.comm, *map(basename, (exe, *operands)))
+        found = next((text for start, text in self._numbered if any(map(start.match, names))), None)
+        return NearMiss(found, Nearness.NUMBER) if found else None
 
     def _wrapper(self, facts: ProcessFacts) -> NearMiss | None:
         exe, _ = names_of(facts)

@@ -22,6 +22,13 @@ _SILENT_LOCKERS: Final = (
     ("i3", "i3lock", "xss-lock"),
 )
 _REPORTING: Final = frozenset({GNOME, "plasmashell", "light-locker", "xss-lock"})
+REMOTE_DESKTOPS: Final = {
+    "Xtigervnc": "TigerVNC",
+    "Xvnc": "VNC",
+    "Xtightvnc": "TightVNC",
+    "x2goagent": "X2Go",
+}
+"""By the kernel's name of their X server. For logind, the login that has started one is only SSH."""
 AUTOSUSPEND: Final = "autosuspend"
 AUTOSUSPEND_CONFIG: Final = "/etc/autosuspend.conf"
 _SHOWS_LOCK: Final = "systemd-inhibit --list | grep -q '^5-Spot.*block'"
@@ -68,6 +75,7 @@ class Desk:
         programs: the kernel's names of the processes.
         gnome: by the uid of each user and greeter whose GNOME runs; None if its settings cannot be read.
         matches: the listed programs that run.
+        remote_desktops: the name and the uid of each process of `REMOTE_DESKTOPS` that no entry matches.
         needed: why lid or battery allow no sleep lock now.
         has_alarm_clock: whether the kernel has a clock that ends a suspend.
         has_timer: whether systemd lacks no timer that the Node asks for.
@@ -82,6 +90,7 @@ class Desk:
     programs: Collection[str] = ()
     gnome: Mapping[int, IdleTimes | None] = attrs.Factory(dict)
     matches: Collection[str] = ()
+    remote_desktops: Collection[tuple[str, int]] = ()
     needed: Sleep | None = None
     has_alarm_clock: bool = True
     has_timer: bool = True
@@ -103,7 +112,8 @@ def session_count(sessions: Sequence[Session]) -> str:
 
 def obstacles(desk: Desk) -> list[str]:
     """Return a sentence for each obstacle, with its remedy."""
-    found = (*_of_owner(desk), *(_of_sessions(desk) if desk.on_unlock else ()), *_of_sleep(desk))
+    of_desktops = (*_of_sessions(desk), *_of_remote_desktops(desk)) if desk.on_unlock else ()
+    found = (*_of_owner(desk), *of_desktops, *_of_sleep(desk))
     return list(dict.fromkeys(found))
 
 
@@ -148,6 +158,18 @@ def _of_sessions(desk: Desk) -> Iterator[str]:
             yield (
                 f"{desktop} reports no lock now; lock it, and repeat this command over SSH: "
                 f"if this warning stays, {so}; {_PAGE}"
+            )
+
+
+def _of_remote_desktops(desk: Desk) -> Iterator[str]:
+    # xrdp starts such a server, too, and does tell logind of the desktop.
+    known = {it.uid for it in desk.sessions if it.is_desktop and not it.is_local and not it.has_ended}
+    for process, uid in desk.remote_desktops:
+        if uid not in known:
+            yield (
+                f"uid {uid} has a desktop of {REMOTE_DESKTOPS[process]}, which logind does not show, "
+                f"so the host is lent while that user works; add {process} to the machine's programs, "
+                f"and tell the user to end that desktop after work; {_PAGE}"
             )
 
 

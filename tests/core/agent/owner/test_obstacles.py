@@ -56,6 +56,7 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
 
     late = node(wake_at=None, away_for=Duration.parse("10m"))
     no_lock = {"gnome": {1000: IdleTimes(lock=None, suspend=900)}}
+    vnc = {"remote_desktops": [("Xtigervnc", 1000)]}
     console = {"sessions": [attrs.evolve(DESKTOP, type="tty")]}
     for name, changes, words in (
         ("the README's desk", {}, []),
@@ -69,6 +70,10 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
         ("SSH", {"sessions": [attrs.evolve(DESKTOP, type="tty", seat="")]}, []),
         ("xfce4-screensaver", desktop("xfce4-screensav"), ["xfce4-screensaver does not tell"]),
         ("the same without onUnlock", desktop("xfce4-screensav") | {"on_unlock": False}, []),
+        ("TigerVNC beside a desktop", vnc, ["TigerVNC, which logind does not show"]),
+        ("X2Go", {"remote_desktops": [("x2goagent", 1001)] * 2}, ["add x2goagent to the machine's programs"]),
+        ("VNC for xrdp", vnc | {"sessions": [attrs.evolve(DESKTOP, seat="", remote=True)]}, []),
+        ("VNC without onUnlock", vnc | {"on_unlock": False}, []),
         ("light-locker", desktop("light-locker"), []),
         ("i3lock", desktop("i3"), ["i3lock does not tell"]),
         ("i3lock through xss-lock", desktop("i3", "xss-lock"), []),
