@@ -106,7 +106,10 @@ build/kubernetes-%/.ready:
 	$(call from-conda-forge,kubernetes-server=$* kubernetes-client=$* etcd)
 
 tools: build/tools/.ready ## helm, cosign, syft and actionlint, in build/tools/bin
-tools: build/helm3/.ready build/uv/.ready
+tools: build/helm3/.ready build/uv/.ready build/ansible/.ready
+
+build/ansible/.ready:
+	$(call from-conda-forge,ansible-core=2.19)
 
 build/uv/.ready:
 	$(call from-conda-forge,uv=0.12)

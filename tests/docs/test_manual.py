@@ -118,6 +118,7 @@ def test_pages_in_messages_of_releases_keep_their_paths():
     ("task", "answer"),
     [
         ("lend one host", "5spot init --nodes"),
+        ("run a lab from week to week", "sh fleet.sh | kubectl apply"),
         ("end the trial", "5spot uninstall --yes"),
         ("keep a floor out tonight", "5spot override -l floor=2 off --until"),
         ("write a Job that survives", "podFailurePolicy"),
@@ -170,7 +171,9 @@ def test_commands_run_or_at_least_parse(page, tmp_path, monkeypatch):
     Path("fleet.yaml").write_text((EXAMPLES / "trading-floor.yaml").read_text())
     Path("fleet").mkdir()
     Path("fleet/fleet.yaml").symlink_to(tmp_path / "fleet.yaml")
-    Path("hosts.csv").write_text(*blocks((ROOT / "docs" / "fleet.md").read_text(), "csv"))
+    sheets = blocks((ROOT / "docs" / "fleet.md").read_text(), "csv")
+    for name, sheet in zip(("nodes.csv", "hosts.csv"), sheets, strict=True):
+        Path(name).write_text(sheet)
     targets = re.findall(r"^([\w-]+):", (ROOT / "Makefile").read_text(), re.MULTILINE)
     for (program, *words), output in simple_commands(page):
         if program == "make":

@@ -175,8 +175,8 @@ def check_confinement(trial: Trial, server: SystemdHost) -> None:
     assert not any(map(trial.may, refused))
 
 
-def check_metrics(trial: Trial, server: SystemdHost) -> None:
-    """The manual's drop-in, on a free port of loopback, gives both series that the alerts on leaders need."""
+def check_metrics(trial: Trial, server: SystemdHost) -> int:
+    """Check that the manual's drop-in gives the series of both leaders. Return its port, one of loopback."""
     (port,) = free_ports(1)
     steps = "\n".join(commands("monitoring.md", "A systemd service"))
     trial.type(steps.replace("=9580", f"={port} FIVESPOT_BIND_ADDRESS=127.0.0.1"))
@@ -190,6 +190,7 @@ def check_metrics(trial: Trial, server: SystemdHost) -> None:
         )
 
     wait_until(leaders, seconds=120, what="the metrics show both leaders", every=0.5)
+    return port
 
 
 @pytest.mark.ci(0)

@@ -1,4 +1,4 @@
-"""The fixtures `agent_file` (the static agent), `image` (an archive), `start_systemd` and `debian_13`."""
+"""The fixtures `agent_file` (the static agent), `image` (an archive), `start_systemd`, and two Debians."""
 
 from __future__ import annotations
 
@@ -108,6 +108,12 @@ _PROGRAMS = Programs(what="the single-file agent", how="with", find=_build, fixt
 _IMAGES = Programs(what="the image", how="with", find=_build_image, fixtures=("image",))
 _HOSTS = Programs(what="a real systemd", how="on", find=_systemd, fixtures=("start_systemd",))
 _DEBIAN = Programs(what="a fresh Debian 13", how="on", find=debian.find_or_build, fixtures=("debian_13",))
+_WITH_SSH = Programs(
+    what="a Debian 13 with sshd",
+    how="on",
+    find=lambda report: debian.with_packages(["openssh-server"], report),
+    fixtures=("debian_with_ssh",),
+)
 
 
 @pytest.fixture(scope="session")
@@ -132,3 +138,9 @@ def start_systemd(pytestconfig: pytest.Config) -> type[SystemdHost]:
 def debian_13(pytestconfig: pytest.Config) -> Path:
     """The root folder of a fresh Debian 13, for `start_systemd`."""
     return _DEBIAN.require(pytestconfig)
+
+
+@pytest.fixture(scope="session")
+def debian_with_ssh(pytestconfig: pytest.Config) -> Path:
+    """The same with OpenSSH's server. Start it with a private network, or sshd listens on this machine."""
+    return _WITH_SSH.require(pytestconfig)

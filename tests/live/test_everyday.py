@@ -1,0 +1,177 @@
+"""docs/everyday.md, typed for the installed wheel, with 30 Nodes and the controller as a systemd service.
+
+The Nodes have no kubelets and no agents. Ansible only lists its hosts: test_ansible.py runs the playbook.
+"""
+
+import json
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+from datetime import UTC, date, datetime, timedelta
+from pathlib import Path
+from typing import Any
+
+import attrs
+
+from fivespot.core import names
+from tests.docs import pages, sections
+from tests.live.product import ROOT
+from tests.live.test_after_the_trial import TRIAL, Trial, check_metrics, server, trial
+from tests.support.controlplane.waiting import wait_until
+from tests.support.nodeagent.systemd_host import SystemdHost
+
+__all__ = ["server", "trial"]
+
+PAGE = "everyday.md"
+DESKS = [f"desk-{number:02}" for number in range(1, 31)]
+ROOM = DESKS[::2]
+TODAY = datetime.now(UTC).date()
+MONDAY = TODAY + timedelta(days=14 - TODAY.weekday())
+"""Of the exam week."""
+
+
+@attrs.frozen
+class Lab:
+    """The administrator's shell, and the page's files in its folder."""
+
+    trial: Trial
+    ansible: Path
+
+    def add_nodes(self, nodes: list[str]) -> None:
+        status = {"conditions": [{"type": "Ready", "status": "True"}]}
+        items = [
+            {"apiVersion": "v1", "kind": "Node", "metadata": {"name": it}, "status": status} for it in nodes
+        ]
+        self.trial.plane.kubectl(
+            "create", "-f", "-", input=json.dumps({"apiVersion": "v1", "kind": "List", "items": items})
+        )
+
+    def edit(self, file: str, old: str, new: str) -> None:
+        path = self.trial.folder / file
+        assert old in path.read_text()
+        path.write_text(path.read_text().replace(old, new, 1))
+
+    def type(self, task: str, replaced: dict[str, str] | None = None) -> list[str]:
+        """Type the commands of a task, and return what each has printed."""
+        lines = sections.commands(PAGE, task)
+        assert len(lines) <= 3
+        printed = []
+        for line in lines:
+            typed = line.partition(" # ")[0]
+            for old, new in (replaced or {}).items():
+                typed = typed.replace(old, new)
+            if typed.startswith("5spot diff"):
+                typed += " || test $? = 1"
+            if typed.startswith("ansible-playbook"):
+                typed = f"LC_ALL=C.UTF-8 {self.ansible}/{typed} --list-hosts </dev/null"
+            printed.append(self.trial.type(typed))
+        return printed
+
+    def state(self) -> dict[str, Any]:
+        """Return what people have written to the cluster, by `name: field`."""
+        found = {}
+        for each in json.loads(self.trial.plane.kubectl("get", "sm,tbss,compositespotschedules,nodes", "-o", "json"))["items"]:
+            meta = each["metadata"]
+            if each["kind"] == "Node":
+                found[f"node/{meta['name']}: consent"] = meta.get("labels", {}).get(names.CONSENT)
+                continue
+            written = {
+                **each["spec"],
+                "uid": meta["uid"],
+                **meta.get("labels", {}),
+                **meta.get("annotations", {}),
+            }
+            written.pop(names.LAST_APPLIED, None)
+            found |= {f"{meta['name']}: {field}": value for field, value in written.items()}
+        return found
+
+    @contextmanager
+    def changes(self, *fields: str, new: tuple[str, ...] = ()) -> Iterator[None]:
+        """Check that the block changes exactly these fields, and creates exactly these objects."""
+        before = self.state()
+        yield
+        after = self.state()
+        changed = {key for key in before.keys() | after.keys() if before.get(key) != after.get(key)}
+        created = {key.partition(":")[0] for key in after.keys() - before.keys() if key.endswith(": uid")}
+        assert created == set(new)
+        assert {key for key in changed if key.partition(":")[0] not in created} == set(fields)
+
+    def is_offered(self, day: date, time: str) -> bool:
+        export = "kubectl get fivespot -o yaml"
+        said = self.trial.type(f"{export} | 5spot explain desk-01 -f - --at {day}T{time}")
+        return "CompositeSpotSchedule/lab: Active" in said
+
+
+def timetable(weeks: int) -> str:
+    """Return a class on each Monday from 19:00 to 21:00, from two weeks before the exams on."""
+    start = f"DTSTART;TZID=Europe/Berlin:{MONDAY - timedelta(weeks=2):%Y%m%d}T190000"
+    lines = ("UID:1", "SUMMARY:Numerics", start, "DURATION:PT2H", f"RRULE:FREQ=WEEKLY;COUNT={weeks}")
+    return "\n".join(("BEGIN:VCALENDAR", "BEGIN:VEVENT", *lines, "END:VEVENT", "END:VCALENDAR", ""))
+
+
+def first_day(lab: Lab) -> None:
+    """Write the page's two files for 30 hosts, and apply them. One host gets a kill switch."""
+    text, folder = (ROOT / "docs" / PAGE).read_text(), lab.trial.folder
+    rows = [f"{name},{'a101' if name in ROOM else 'b202'},\n" for name in DESKS[2:]]
+    (folder / "lab.csv").write_text("".join([*pages.blocks(text, "csv"), *rows]))
+    (folder / "fleet.sh").write_text(*pages.blocks(text, "sh"))
+    lab.add_nodes(DESKS)
+    lab.trial.type(TRIAL)
+    lab.trial.plane.wait_for_definitions()
+    lab.trial.type(*sections.commands("installing.md", "As a systemd service")[1:])
+    lab.trial.type("sh fleet.sh 2>advice | kubectl apply -f -", "tail -n 1 advice | sh")
+    lab.trial.type("5spot kill-switch desk-05")
+
+
+def test_each_task_changes_only_what_it_is_for(trial: Trial, server: SystemdHost, tools: Path) -> None:
+    lab = Lab(trial, tools.parents[1] / "ansible/bin")
+    first_day(lab)
+    port = check_metrics(trial, server)
+
+    (trial.folder / "room.ics").write_text(timetable(weeks=12))
+    (trial.folder / "exams.yaml").write_text(*sections.blocks(PAGE, "Follow a timetable", "yaml"))
+    lab.edit("fleet.sh", "--taint", "--taint --schedule lab")
+    with lab.changes(*(f"{name}: schedule" for name in DESKS), new=("timetable", "no-exam", "lab")):
+        lab.type("Follow a timetable")
+    assert [lab.is_offered(MONDAY, time) for time in ("18:40", "18:50", "21:00")] == [True, False, True]
+
+    lab.edit("fleet.sh", "matlab", "matlab --program rstudio")
+    with lab.changes(*(f"{name}: killIfCommands" for name in DESKS)):
+        assert "rstudio" in lab.type("Change the programs")[1]
+    assert lab.state()["desk-01: killIfCommands"] == ["matlab", "rstudio", "blender"]
+
+    with lab.changes(*(f"{name}: {names.OVERRIDE}" for name in ROOM)):
+        assert "15 machines" in lab.type("Select a room")[0]
+
+    lab.add_nodes(["desk-31"])
+    lab.edit("lab.csv", "desk-30,", "desk-31,b202,\ndesk-30,")
+    with lab.changes("node/desk-31: consent", new=("desk-31",)):
+        assert "hosts (1):" in lab.type("Add a host")[-1]
+
+    lab.edit("exams.yaml", "holidays: []", f'holidays: ["{MONDAY}/{MONDAY + timedelta(days=4)}"]')
+    with lab.changes("no-exam: holidays"):
+        assert "spec.holidays" in lab.type("An exam week", {"2027-02-08": str(MONDAY)})[0]
+    offered = [lab.is_offered(MONDAY + timedelta(days=days), "14:00") for days in (-1, 0, 1, 5)]
+    assert offered == [True, False, False, True]
+
+    (trial.folder / "room.ics").write_text(timetable(weeks=14))
+    with lab.changes(
+        *(f"timetable: {it}" for it in ("overrides", names.CALENDAR_DAYS, names.CALENDAR_SOURCE))
+    ):
+        lab.type("Follow a timetable")
+
+    wait_until(
+        lambda: "desk-31" in trial.type("5spot history"),
+        seconds=60,
+        what="the new host has a record",
+        every=1,
+    )
+    with lab.changes():
+        last_night, _ = lab.type("What happened last night?")
+        log, metrics = lab.type(
+            "Logs and metrics", {"http://localhost:9580": f"--noproxy '*' http://127.0.0.1:{port}"}
+        )
+        *_, hosts = lab.type("The agent on all hosts")
+    assert set(re.findall(r"desk-\d+", last_night)) == {*DESKS, "desk-31"}
+    assert ("leading" in log, "fivespot_machines" in metrics, "hosts (31):" in hosts) == (True, True, True)
+    assert lab.state()["desk-05: killSwitch"] is True
