@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Callable
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from functools import partial
 from pathlib import Path
 from typing import Any, Final
@@ -23,7 +23,7 @@ from fivespot.core.api.kinds import CAPITAL_MARKETS, TIME_BASED, Kind
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import CALENDAR, CALENDAR_DAYS, CALENDAR_DURING, CALENDAR_MARGINS, CALENDAR_SOURCE
 from fivespot.core.text import counted, one_line
-from fivespot.core.tools.calendar.coverage import last_event_remark
+from fivespot.core.tools.calendar.coverage import last_event_remark, later_term_warnings
 from fivespot.core.tools.calendar.events import EventCalendar, spec_of_events
 from fivespot.core.tools.calendar.margins import Margins
 from fivespot.core.tools.calendar.origin import DURING, Days, read_days
@@ -52,7 +52,7 @@ def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> D
     "--years",
     callback=_years,
     metavar="YEARS",
-    help="The years to print, such as 2026 or 2026-2027; or the days of a term, such as "
+    help="The years to print, such as 2026 or 2026-2027; with --ics also days, such as "
     "2026-10-12/2027-02-12.  [default: with --ics, from the first event to the last; else required]",
 )
 @click.option(
@@ -163,9 +163,12 @@ def command(
             raise click.UsageError("--ics and EXCHANGE exclude each other; remove one of them")
         if namespace is not None and name is None:
             raise click.UsageError("with --ics, --namespace needs --name; add --name, or remove --namespace")
+        days = years or days_of_file(ics, timezone, margins)
+        if years is None and name is not None:
+            echo_remarks(warnings=later_term_warnings(days[0], datetime.now(UTC).date()))
         document = _of_events(
             ics,
-            years or days_of_file(ics, timezone, margins),
+            days,
             name,
             namespace,
             timezone=timezone,
@@ -179,6 +182,10 @@ def command(
         if exchange is None or years is None:
             missing = "EXCHANGE" if exchange is None else "--years"
             raise click.UsageError(f"{missing} is missing: 5spot calendar XNYS --years 2026-2027")
+        if (years[0].strftime("%m%d"), years[1].strftime("%m%d")) != ("0101", "1231"):
+            raise click.UsageError(
+                "days in --years need --ics; for an exchange, write years such as 2026-2027"
+            )
         document = _of_exchange(
             exchange, years, name, namespace, during=during or "open", margins=margins, comment=comment
         )

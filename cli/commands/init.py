@@ -120,7 +120,8 @@ from fivespot.core.tools.inventory.taint import TAINT, taint_notes, with_taint
     "--schedule",
     type=OBJECT,
     metavar="NAME",
-    help="The schedule that the machines follow. If the cluster lacks it, the output has one of this name.  "
+    help="The schedule that the machines follow. If the cluster lacks it, the output has one of this name. "
+    "With --like: a new name for the schedule of that file.  "
     "[default: that of --like; else out-of-hours]",
 )
 @click.option(
@@ -212,7 +213,7 @@ def command(
 
     The command prints every row, and only reads the cluster. Warnings name what an apply
     would replace or duplicate there. If the cluster has a schedule of that name, the machines
-    follow it, and it stays as it is; only those of --like replace one. To keep a fleet:
+    follow it, and an apply keeps it. Only those of --like replace one. To keep a fleet:
 
     \b
       5spot init desks.csv --on-unlock --away-for 5m > fleet.yaml

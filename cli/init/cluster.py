@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 UNCHECKED: Final = (
     "nothing was printed, because it might replace a schedule or a machine; "
-    "--overwrite prints it all the same, and `kubectl create` replaces nothing"
+    "--overwrite prints it without this check, and `kubectl create` replaces nothing"
 )
 _ANSWER_TIMEOUT: Final = 5
 """Seconds for the first answer of a cluster that the command can do without."""

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 def print_machines(wish: Wish, cluster: ClusterAccess, texts: Sequence[str]) -> None:
     """Print the manifests for the Nodes of `--nodes`, and on standard error what to do next."""
     require_agent(wish.pattern, has_programs=False, give="--program NAME")
-    pattern, of_labels = without_own_labels(wish.pattern, (), ())
+    pattern, of_labels = without_own_labels(wish.pattern, (), (), wish.labels)
     unprotected = warning("these hosts stay lent while their owners work; add --program NAME or --on-unlock")
     notes = [
         *wish.notes,

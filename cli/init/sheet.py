@@ -84,7 +84,8 @@ def _read(wish: Wish, file: BinaryIO, mapped: Mapping[str, str]) -> tuple[Sheet,
     sheet = read_sheet(file.read(MAX_BYTES + 1), file.name, mapped, [*kind.columns, *labels, *optional], kind)
     filled = filled_columns(sheet.rows)
     heading = sheet.sources.get("name", "name")
-    if is_unclear and heading not in NODE_HEADINGS and filled & set(ADDRESS_HEADINGS):
+    has_logins = any(name in ADDRESS_HEADINGS or name.startswith("ssh") for name in filled)
+    if is_unclear and heading not in NODE_HEADINGS and has_logins:
         raise click.UsageError(
             "--cluster is missing: 5spot init hosts.csv --cluster NAME\n"
             f"If the hosts are Nodes of your cluster already, add --column node={heading} instead."
@@ -109,7 +110,7 @@ def _manifests(
     rows = sheet.rows
     notes = [] if pattern.is_plain else _memory_notes(pattern)
     if like is not None:
-        pattern, label_notes = without_own_labels(pattern, rows, labels)
+        pattern, label_notes = without_own_labels(pattern, rows, labels, wish.labels)
         notes += label_notes if pattern.is_plain else label_notes + _copy_notes(pattern)
     notes += column_notes(sheet, labels)
     has_programs = "programs" in filled_columns(rows)

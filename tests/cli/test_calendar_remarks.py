@@ -55,7 +55,7 @@ def test_events_that_are_read_whole_get_no_remark(tmp_path: Path) -> None:
     edges = event("DTSTART:20270101", "First") + event("DTSTART:20271231", "Last")
     assert (
         convert(tmp_path, EXAM + EXAM + series + edges, *ZONE).err
-        == "Note: the last event ends on 2027-12-31.\n"
+        == "Note: on these days, the last event ends on 2027-12-31.\n"
     )
     assert "is cut from Last" in convert(tmp_path, edges, *ZONE, "--after", "1h").err
 

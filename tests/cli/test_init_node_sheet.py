@@ -31,6 +31,9 @@ FORMS = {
         b"node,room,programs\ndesk-2,b202,matlab\n"
     ),
     "with a line break in a cell": b'node,programs,room\ndesk-1,"matlab\nblender",a101\ndesk-2,matlab,b202\n',
+    "with a comma in a heading": (
+        b'Name, first;Node;Room;Programs\nL, Ada;desk-1;a101;"matlab; blender"\nM, Bo;desk-2;b202;matlab\n'
+    ),
     "with persons, addresses and roles": (
         b"Name,IP address,Role,Room,Node,Programs\nAda,DHCP,Node,a101,desk-1,matlab; blender\n"
         b"Bo,,Node,b202,Desk 2,matlab\n"
@@ -65,6 +68,7 @@ def test_sheet_with_addresses_must_name_its_way(tmp_path: Path) -> None:
     sheet = "Name,IP Address\ndesk-1,192.0.2.1\n"
     unclear = offline(tmp_path, sheet)
     assert (unclear.status, unclear.out, "add --column node=name" in unclear.err) == (2, "", True)
+    assert offline(tmp_path, "name,host,ssh_user\ndesk-1,192.0.2.1,bo\n").status == 2
     assert printed(offline(tmp_path, sheet, "--column", "node=name"))[1]["spec"]["node"] == {"name": "desk-1"}
 
 
@@ -72,6 +76,7 @@ def test_sheet_with_addresses_must_name_its_way(tmp_path: Path) -> None:
     ("row", "said"),
     [
         (",a101,java", "name: it is empty"),
+        ("desk-3;a101;java", "it has a separator"),
         ("TBD,a101,java", "it is a placeholder"),
         ("DESK-1,a101,java", "line 2 has the same name"),
         ("-desk-3,a101,java", "it begins with a mark"),
@@ -103,7 +108,7 @@ def test_sheet_has_all_options_of_nodes(floors: Floors) -> None:
     assert set(of_sheet.err.splitlines()) >= set(of_nodes.err.splitlines()[1:])
     like = written(floors.kubeconfig.parent, *printed(of_sheet))
     copies = beside(floors, "name\ndesk-1\ndesk-2\n", "--like", str(like), "--label=room")
-    assert printed(copies) == printed(of_sheet)
+    assert (printed(copies), "not copied" in copies.err) == (printed(of_sheet), False)
 
 
 @on_floors

@@ -8,7 +8,7 @@ import yaml
 
 from fivespot.core.tools.inventory.existing import full_spec
 from fivespot.core.tools.views.apply_patch import with_last_applied
-from tests.cli.floors import Floors, on_floors
+from tests.cli.floors import Floors, on_floors, provider, reference
 from tests.cli.running import Ended, one_line, run
 from tests.cli.test_init import init
 from tests.cli.test_init_existing import HOURS, live, names
@@ -92,6 +92,19 @@ def test_only_a_new_fleet_gets_a_schedule_for_its_zone(floors: Floors) -> None:
 def test_forgotten_schedule_is_named(floors: Floors) -> None:
     store(floors, beside(floors, SHEET, "--schedule=timetable"))
     assert one_line(beside(floors, SHEET).err, "Warning: ", "no longer follow", "add --schedule timetable")
+
+
+@on_floors
+def test_namesake_of_another_kind_is_followed_or_named(floors: Floors) -> None:
+    store(floors, beside(floors, SHEET, "--schedule=lab"))
+    floors.add("default", provider("ManualSpotSchedule", "lab", active=True))
+    ended = beside(floors, SHEET, "--schedule=lab")
+    assert one_line(ended.err, "Warning: ", "and not the cluster's ManualSpotSchedule default/lab")
+    for kind, name in (("ManualSpotSchedule", "lab"), ("PowerPriceSchedule", "cheap")):
+        for machine in ("lab-1", "lab-2"):
+            live(floors, machine)["spec"]["schedule"] = reference(kind, name)
+        followed = [it["spec"]["schedule"] for it in printed(beside(floors, SHEET, f"--schedule={name}"))]
+        assert followed == [reference(kind, name)] * 2
 
 
 @on_floors

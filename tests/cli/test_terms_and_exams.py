@@ -1,5 +1,6 @@
 """A timetable ends with its term, and `lint` and `simulate` name the holidays that a class cancels."""
 
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
@@ -27,7 +28,7 @@ def test_timetable_ends_with_its_last_event(tmp_path: Path) -> None:
     ended = convert(tmp_path, TERM)
     assert (days_of(ended), ended.err) == (
         "2025-10-13/2026-02-09",
-        "Note: the last event ends on 2026-02-09.\n",
+        "Note: on these days, the last event ends on 2026-02-09.\n",
     )
     (manifest := tmp_path / "timetable.yaml").write_text(ended.out)
     assert "the calendar ends on 2026-02-09" in run("lint", manifest, "--at", "2026-01-15").out
@@ -41,6 +42,19 @@ def test_years_beyond_the_term_get_a_warning_with_its_days(tmp_path: Path) -> No
     assert one_line(ended.err, "Warning: the last event ends on 2026-02-09", "--years 2026-01-01/2026-02-09")
     advised = convert(tmp_path, TERM, "--years", "2025-12-20/2026-02-09")
     assert (days_of(advised), "Warning" in advised.err) == ("2025-12-20/2026-02-09", False)
+
+
+def test_next_term_alone_gets_a_warning_and_both_terms_none(tmp_path: Path) -> None:
+    start = datetime.now(UTC) + timedelta(days=40)
+    later = event(f"DTSTART:{start:%Y%m%d}T120000Z DURATION:PT2H", "Algebra")
+    assert one_line(convert(tmp_path, later).err, "Warning: ", f"knows no event before {start.date()}")
+    both = convert(tmp_path, f"{TERM}END:VCALENDAR\nBEGIN:VCALENDAR\n{later}")
+    assert (days_of(both), "Warning" in both.err) == (f"2025-10-13/{start.date()}", False)
+
+
+def test_exchange_takes_only_whole_years() -> None:
+    ended = run("calendar", "XNYS", "--years", "2027-03-06/2027-03-07")
+    assert (ended.status, "need --ics" in ended.err) == (2, True)
 
 
 def test_series_without_an_end_needs_its_days(tmp_path: Path) -> None:

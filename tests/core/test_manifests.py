@@ -20,7 +20,7 @@ def test_names_of_services_begin_with_a_letter() -> None:
     files = (
         path
         for path in DEPLOY.rglob("*.yaml")
-        if {"crds", "chart"}.isdisjoint(path.relative_to(DEPLOY).parts)
+        if {"ansible", "crds", "chart"}.isdisjoint(path.relative_to(DEPLOY).parts)
     )
     documents = (found for path in files for found in yaml.safe_load_all(path.read_text()))
     names = [found["metadata"]["name"] for found in documents if found.get("kind") == "Service"]

@@ -80,6 +80,6 @@ def test_playbook_installs_upgrades_and_removes(
         pid = host.agent_pid()
         typed(pack)
         assert (changes(install), host.agent_pid()) == (0, pid)
-        refused = typed(f"{upgrade} -e agent_options=--no-such-flag")
+        refused = typed(f"{upgrade} -e \"agent_options='--owner-first --no-such-flag'\"")
         assert (refused.returncode, "No such option" in refused.stdout, host.agent_pid()) == (2, True, pid)
         assert (changes(remove), host.left_of_agent(), changes(remove)) == (1, [], 0)

@@ -70,7 +70,9 @@ class Lab:
     def state(self) -> dict[str, Any]:
         """Return what people have written to the cluster, by `name: field`."""
         found = {}
-        for each in json.loads(self.trial.plane.kubectl("get", "sm,tbss,compositespotschedules,nodes", "-o", "json"))["items"]:
+        for each in json.loads(
+            self.trial.plane.kubectl("get", "sm,tbss,compositespotschedules,nodes", "-o", "json")
+        )["items"]:
             meta = each["metadata"]
             if each["kind"] == "Node":
                 found[f"node/{meta['name']}: consent"] = meta.get("labels", {}).get(names.CONSENT)

@@ -29,13 +29,22 @@ def last_event_remark(calendar: EventCalendar, *, is_schedule: bool) -> str:
     if not calendar.events or (last := days_of_events(calendar.events, calendar.zone)[1]) > calendar.last:
         return ""
     if calendar.last - last <= NOTICE or not is_schedule:
-        return f"Note: the last event ends on {last}."
+        return f"Note: on these days, the last event ends on {last}."
     state = "closed" if calendar.active else "open"
     return warning(
         f"the last event ends on {last}, but the schedule claims to know the days until {calendar.last}, "
         f"and is {state} on them; if the file has only one term, leave out --years, or write --years "
         f"{calendar.first}/{last}, so that lint and the alert warn before the next term."
     )
+
+
+def later_term_warnings(first: date, today: date) -> Iterator[str]:
+    """Yield a warning if a schedule begins later. It may replace that of a term which has not ended."""
+    if first > today:
+        yield (
+            f"the schedule knows no event before {first}. If it replaces that of a running term, "
+            "apply it after the last class, or read both terms: cat this-term.ics next-term.ics > both.ics"
+        )
 
 
 def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:

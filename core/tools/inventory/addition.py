@@ -30,6 +30,7 @@ from fivespot.core.tools.inventory.existing import (
     label_of,
     references_of,
 )
+from fivespot.core.tools.inventory.stock_schedule import namesake_warnings
 from fivespot.core.tools.remarks import grouped
 
 _INCOMPLETE: Final = warning(
@@ -58,6 +59,7 @@ def addition(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> O
         names = ", ".join(map(" ".join, sorted(unused)))
         notes.append(warning(f"not printed, because no printed object names them: {names}"))
     _require_not_awaited(providers, machines, stored)
+    of_namesakes = namesake_warnings(wanted.machines, existing.here)
     unchanged = {each["metadata"]["name"] for each in machines if key_of(each) in stored}
     notes += [_INCOMPLETE] if notes else []
     if unchanged:
@@ -74,7 +76,7 @@ def addition(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> O
         providers=providers,
         machines=machines,
         follows_stored=wanted.follows_stored or bool(kept),
-        notes=[*wanted.notes, *notes],
+        notes=[*wanted.notes, *of_namesakes, *notes],
     )
 
 

@@ -47,6 +47,14 @@ def _name(text: str) -> str:
     return as_name(text)
 
 
+def _node(text: str) -> str:
+    if re.search("[,;|\t]", text):
+        raise ValueError(
+            "it has a separator; write one Node in each row, and the header with the same separators"
+        )
+    return _name(text)
+
+
 def _address(text: str) -> str:
     if (name := text.lower().removesuffix(".")) in _NO_ADDRESS:
         raise ValueError("it is a placeholder; write the host's IP address or full name, or delete the row")
@@ -160,5 +168,6 @@ CLUSTER_API_SHEET: Final = SheetKind(
 )
 PLAIN_NODE_SHEET: Final = SheetKind(
     {"name": (*NODE_HEADINGS, "name", *_EXPORTED_NAMES)},
-    {name: column for name, column in COLUMNS.items() if not column.field.startswith(HOST)},
+    {name: column for name, column in COLUMNS.items() if not column.field.startswith(HOST)}
+    | {"name": SheetColumn("metadata.name", _node)},
 )

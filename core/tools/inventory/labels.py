@@ -58,14 +58,15 @@ def inherited_columns(pattern: FleetPattern, rows: Sequence[SheetRow]) -> list[s
 
 
 def without_own_labels(
-    pattern: FleetPattern, rows: Sequence[SheetRow], label_columns: Sequence[str]
+    pattern: FleetPattern, rows: Sequence[SheetRow], label_columns: Sequence[str], keys: Collection[str]
 ) -> tuple[FleetPattern, list[str]]:
     """Return the pattern with only the labels that hold for every host, and notes that name them.
 
     Such a label has one value in all machines of the file, and names no place or person, such as `floor`.
-    A column of its name replaces it, and an empty cell there gives no label.
+    A column of its name replaces it, and an empty cell there gives no label. So does each Node for
+    the `keys` of `--label`.
     """
-    of_sheet = {key for row in rows for key, _ in label_cells(row, label_columns)}
+    of_sheet = {key for row in rows for key, _ in label_cells(row, label_columns)}.union(keys)
     columns = filled_columns(rows)
     machine, dropped, own = pattern.machine, set(), set()
     for place in _PLACES:

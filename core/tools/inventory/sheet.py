@@ -278,13 +278,19 @@ def _find_header(lines: list[str], file: str, mapped: Mapping[str, str], kind: S
     top = lines[:_HEADER_WITHIN]
     candidates: list[tuple[list[str], list[str]]] = []
     for number in range(len(top)):
+        headers = []
         for delimiter in _DELIMITERS:
             # A title may have a quote that is not closed.
             with contextlib.suppress(BadSheet):
                 record = next(_records(top, number, delimiter, file), _Record(0, (), ()))
-                if not (missing := _missing(_headings(record), mapped, kind)):
-                    return record.line - 1, delimiter
-                candidates.append((missing, list(filter(None, record.cells))))
+                if missing := _missing(_headings(record), mapped, kind):
+                    candidates.append((missing, list(filter(None, record.cells))))
+                else:
+                    headers.append((record, delimiter))
+        if headers:
+            # `Name, first;Node;Room` has a heading for a name also between commas.
+            record, delimiter = max(headers, key=lambda it: len(it[0].cells))
+            return record.line - 1, delimiter
     missing, cells = min(
         candidates, key=lambda one: (len(one[0]), -len(one[1])), default=([*kind.required], [])
     )

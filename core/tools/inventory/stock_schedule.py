@@ -52,21 +52,18 @@ def with_stored_schedule(
     """
     (schedule,) = wanted.providers
     name = schedule["metadata"]["name"]
-    by_kind = {
-        it["kind"]: it for it in stored if it["metadata"]["name"] == name and it["kind"] != MACHINE_KIND
-    }
-    found = by_kind.get(TIME_BASED.name)
-    if found is None and by_kind and stock.has_name:
-        other = by_kind[min(by_kind)]
-        note = f"the machines follow the cluster's {label_of(other)}"
-        return attrs.evolve(_following(wanted, other), providers=[], follows_stored=True, notes=[note])
+    namesakes = [it for it in stored if it["metadata"]["name"] == name and it["kind"] != MACHINE_KIND]
+    found = next((it for it in namesakes if it["kind"] == TIME_BASED.name), None)
+    if stock.has_name and (reference := _other_kind(name, namesakes, [*updated, *stored])):
+        note = f"the machines follow the cluster's {reference['kind']} {name}"
+        return Output(providers=[], machines=_following(wanted, reference), follows_stored=True, notes=[note])
     if found is None or not differing_fields(schedule, found):
         return wanted
     is_expected = stock.has_name or any(key_of(found) in references_of(it) for it in updated)
     ignores_zone = stock.has_zone and zones.canonical(_zone(found)) != zones.canonical(_zone(schedule))
     if ignores_zone and not is_expected:
         return _renamed(wanted, stock, stored, _zone(found))
-    note = f"the machines follow the cluster's {label_of(found)}, which stays as it is: {described(found)}"
+    note = f"the machines follow the cluster's {label_of(found)}, which is not changed: {described(found)}"
     if ignores_zone:
         note = warning(f"--timezone is ignored: {note}; to change it: {edit_command(found)}")
     elif not is_expected:
@@ -79,21 +76,44 @@ def _renamed(wanted: Output, stock: StockSchedule, stored: Sequence[Manifest], o
     (schedule,) = wanted.providers
     usual = schedule["metadata"]["name"]
     name = f"{usual}-{as_name(_zone(schedule).replace('+', '-plus-'))}"
-    renamed = _following(wanted, with_value(schedule, "metadata.name", name))
+    reference = {**wanted.machines[0]["spec"]["schedule"], "name": name}
+    renamed = Output(
+        providers=[with_value(schedule, "metadata.name", name)], machines=_following(wanted, reference)
+    )
     found = with_stored_schedule(renamed, attrs.evolve(stock, has_name=True), stored)
     note = f"the schedule is called {name}, because the cluster's {usual} has the time zone {other_zone}"
     return attrs.evolve(found, notes=[note, *found.notes])
 
 
-def _following(wanted: Output, provider: Manifest) -> Output:
-    """Return the machines with this provider as their schedule."""
-    reference = {
-        "apiVersion": provider["apiVersion"],
-        "kind": provider["kind"],
-        "name": provider["metadata"]["name"],
-    }
-    machines = [with_value(it, "spec.schedule", dict(reference)) for it in wanted.machines]
-    return Output(providers=[provider], machines=machines)
+def _other_kind(name: str, namesakes: Sequence[Manifest], stored: Sequence[Manifest]) -> Manifest | None:
+    """Return the reference that `--schedule` means; None if it means a TimeBasedSpotSchedule.
+
+    The first stored machine that follows a schedule of that name decides. It may name another program's kind.
+    """
+    references = (value_at(it, "spec", "schedule") or {} for it in stored if it["kind"] == MACHINE_KIND)
+    followed = next((it for it in references if it.get("name") == name), None)
+    if followed is not None and followed["kind"] != TIME_BASED.name:
+        return followed
+    if not namesakes or any(it["kind"] == TIME_BASED.name for it in namesakes):
+        return None
+    return {"apiVersion": namesakes[0]["apiVersion"], "kind": namesakes[0]["kind"], "name": name}
+
+
+def namesake_warnings(machines: Sequence[Manifest], stored: Sequence[Manifest]) -> list[str]:
+    """Return a warning for each stored schedule that has the name of the machines' own, but another kind."""
+    kind, name = next(references_of(machines[0]))
+    return [
+        warning(
+            f"the machines follow {kind} {name}, and not the cluster's {label_of(it)}; "
+            "to follow that one, give it a name of its own, and write it after --schedule"
+        )
+        for it in stored
+        if it["metadata"]["name"] == name and it["kind"] not in (kind, MACHINE_KIND)
+    ]
+
+
+def _following(wanted: Output, reference: Manifest) -> list[Manifest]:
+    return [with_value(it, "spec.schedule", dict(reference)) for it in wanted.machines]
 
 
 def _zone(schedule: Manifest) -> str:
@@ -101,7 +121,7 @@ def _zone(schedule: Manifest) -> str:
 
 
 def _copy(stored: Manifest) -> Manifest:
-    """Return a manifest whose apply leaves the stored schedule as it is."""
+    """Return a manifest whose apply does not change the stored schedule."""
     metadata = {key: stored["metadata"][key] for key in ("name", "namespace")}
     for field in ("labels", "annotations"):
         texts = stored["metadata"].get(field) or {}

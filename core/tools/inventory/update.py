@@ -22,7 +22,11 @@ from fivespot.core.tools.inventory.existing import (
     stored_machines,
 )
 from fivespot.core.tools.inventory.pattern import with_value, without
-from fivespot.core.tools.inventory.stock_schedule import StockSchedule, with_stored_schedule
+from fivespot.core.tools.inventory.stock_schedule import (
+    StockSchedule,
+    namesake_warnings,
+    with_stored_schedule,
+)
 from fivespot.core.tools.remarks import grouped
 
 _PREVIEW: Final = "to preview an apply, write the output to a file, and run `5spot diff FILE`"
@@ -67,7 +71,7 @@ def _in_namespace(manifests: Sequence[Manifest], existing: Existing, stock: Stoc
     )
     if stock is not None:
         wanted = with_stored_schedule(wanted, stock, existing.here, stored_machines(manifests, existing))
-    warnings = [*map(warning, _effects(wanted, existing))]
+    warnings = [*namesake_warnings(wanted.machines, existing.here), *map(warning, _effects(wanted, existing))]
     return attrs.evolve(wanted, notes=[*wanted.notes, *warnings, *([_PREVIEW] if warnings else [])])
 
 
@@ -99,7 +103,9 @@ def _moves(printed: Mapping[Key, Manifest], machines: Sequence[Manifest]) -> Ite
     """Yield which stored machines get another schedule."""
     for (kind, name), followers in grouped(machines, lambda it: next(references_of(it))).items():
         if moved := [it for it in followers if (kind, name) not in references_of(printed[key_of(it)])]:
-            yield f"{_named(moved)} would no longer follow {kind} {name}; to keep it, add --schedule {name}"
+            text = f"{_named(moved)} would no longer follow {kind} {name}"
+            has_name = printed[key_of(moved[0])]["spec"]["schedule"]["name"] == name
+            yield text if has_name else f"{text}; to keep it, add --schedule {name}"
 
 
 def _named(objects: Sequence[Manifest]) -> str:
