@@ -189,19 +189,19 @@ async def _run_once(
             metrics_port=options.metrics_port,
             health_port=options.health_port,
         ):
-            await _finished(asyncio.ensure_future(_connect(gateway)), stop, patience=0)
+            await _finished(asyncio.ensure_future(_connect(gateway)), stop, grace=0)
             if not stop.is_set():
-                await _finished(asyncio.ensure_future(run(process)), stop, patience=_END_SECONDS)
+                await _finished(asyncio.ensure_future(run(process)), stop, grace=_END_SECONDS)
 
 
-async def _finished(work: "asyncio.Future[None]", stop: asyncio.Event, *, patience: float) -> None:
-    """Wait for the work. Cancel it if it has not ended `patience` seconds after `stop`."""
+async def _finished(work: "asyncio.Future[None]", stop: asyncio.Event, *, grace: float) -> None:
+    """Wait for the work. Cancel it if it has not ended `grace` seconds after `stop`."""
     stopped = asyncio.ensure_future(stop.wait())
     await asyncio.wait((work, stopped), return_when=asyncio.FIRST_COMPLETED)
     stopped.cancel()
     if not work.done():
         _LOG.info("received a signal; shutting down")
-        await asyncio.wait((work,), timeout=patience)
+        await asyncio.wait((work,), timeout=grace)
     if not work.done():
         work.cancel()
         await asyncio.wait((work,), timeout=_ABORT_SECONDS)

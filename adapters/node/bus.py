@@ -16,7 +16,7 @@ from fivespot.core.errors import FivespotError
 
 BUS: Final = "org.freedesktop.DBus"
 PROPERTIES: Final = f"{BUS}.Properties"
-PATIENCE: Final = 10.0
+REPLY_TIMEOUT: Final = 10.0
 """Seconds for one answer."""
 
 
@@ -28,7 +28,7 @@ class _Connection(DBusConnection):  # type: ignore[misc]
     """Each wait for an answer ends, also that for the bus's greeting, which jeepney does not limit."""
 
     def send_and_get_reply(self, message: Message, *, timeout: float | None = None) -> Message:
-        return super().send_and_get_reply(message, timeout=timeout or PATIENCE)
+        return super().send_and_get_reply(message, timeout=timeout or REPLY_TIMEOUT)
 
 
 @contextmanager
@@ -37,7 +37,7 @@ def connected(service: str, *, descriptors: bool = False) -> Iterator[DBusConnec
     address = "$DBUS_SYSTEM_BUS_ADDRESS"
     try:
         address = find_system_bus()
-        with prep_socket(address, descriptors, PATIENCE) as sock, _Connection(sock, descriptors) as bus:
+        with prep_socket(address, descriptors, REPLY_TIMEOUT) as sock, _Connection(sock, descriptors) as bus:
             yield bus
     except BusError:
         raise

@@ -19,7 +19,7 @@ _CHOOSE_SETTINGS: Final = (
     "XDG_CURRENT_DESKTOP",
     "DCONF_PROFILE",
 )
-_PATIENCE: Final = 10.0
+_GSETTINGS_TIMEOUT: Final = 10.0
 """Seconds for `gsettings`. The user's home may be on a server that does not answer."""
 
 
@@ -74,7 +74,7 @@ def _times_of(environment: bytes | None, uid: int, gid: int) -> IdleTimes | None
             capture_output=True,
             start_new_session=True,
             cwd="/",
-            timeout=_PATIENCE,
+            timeout=_GSETTINGS_TIMEOUT,
             check=True,
         )
         lines = (line.split(maxsplit=2) for line in done.stdout.decode(errors="replace").splitlines())

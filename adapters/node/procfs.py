@@ -10,7 +10,7 @@ import attrs
 
 from fivespot.adapters.node.links import real_path
 from fivespot.adapters.node.proc_files import LIMIT_NEW, ProcessFiles, list_pids, opened
-from fivespot.adapters.node.workers import PATIENCE, Busy, Hangs, Job, call, guarded
+from fivespot.adapters.node.workers import JOB_WAIT, Busy, Hangs, Job, call, guarded
 from fivespot.core.agent.matching.lasting import Earlier
 from fivespot.core.agent.matching.match import NOBODY, Hit, Matcher, MatchResult, Miss, Undecided
 from fivespot.core.agent.matching.proc_stat import Stat, is_orphan_of
@@ -187,7 +187,7 @@ class Procfs:
                     found[pid] = _fingerprint(ProcessFiles(self.root, pid))
 
         job, count = Job(read), 0
-        while not job.wait(PATIENCE):
+        while not job.wait(JOB_WAIT):
             job, count = job if len(found) > count or job.is_queued else Job(read), len(found)
         job.result()
         return found.copy()

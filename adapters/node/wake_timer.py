@@ -11,7 +11,7 @@ from typing import Final
 from jeepney import DBusAddress, DBusErrorResponse
 from jeepney.io.blocking import DBusConnection
 
-from fivespot.adapters.node.bus import PATIENCE, BusError, call, connected, is_error, refusal, value_of
+from fivespot.adapters.node.bus import REPLY_TIMEOUT, BusError, call, connected, is_error, refusal, value_of
 from fivespot.adapters.node.service import UNIT_NAME
 
 TIMER: Final = "5spot-wake.timer"
@@ -89,7 +89,7 @@ def _state(bus: DBusConnection, name: str) -> str:
 
 
 def _await(done: Callable[[], bool], failure: str) -> None:
-    deadline = time.monotonic() + PATIENCE
+    deadline = time.monotonic() + REPLY_TIMEOUT
     while not done():
         if time.monotonic() > deadline:
             raise BusError(f"systemd {failure} {TIMER}; read `journalctl --unit {TIMER}`")

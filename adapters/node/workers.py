@@ -16,7 +16,7 @@ import attrs
 
 T = TypeVar("T")
 
-PATIENCE: Final = 0.002
+JOB_WAIT: Final = 0.002
 """Seconds for which a caller with other work waits for a job. It takes a later result, too."""
 DEADLINE: Final = 0.5
 """Seconds after which a read hangs."""
@@ -93,7 +93,7 @@ class Job(Generic[T]):
 
     def result(self) -> T:
         """Wait for the value of the function, or raise its error."""
-        while not self.wait(PATIENCE):
+        while not self.wait(JOB_WAIT):
             pass
         if self._attempt.error is not None:
             raise self._attempt.error

@@ -28,7 +28,7 @@ P = ParamSpec("P")
 T = TypeVar("T")
 _GRAIN: Final = 1e-5
 """The smallest step in seconds. Without it, rounding could make a step that reaches no deadline."""
-_PATIENCE: Final = 5.0
+_THREAD_TIMEOUT: Final = 5.0
 """Seconds to wait for a thread."""
 _CATCH_UP: Final = 1.0
 """Seconds of real time that the clock makes up for after work."""
@@ -111,7 +111,7 @@ class IdleSelector(selectors.DefaultSelector):
         if ready := super().select(0):
             return ready
         if self.threads is not None and self.threads.borrowed_tokens:
-            return super().select(_PATIENCE)
+            return super().select(_THREAD_TIMEOUT)
         return self.idle(timeout)
 
     def idle(self, timeout: float | None) -> list[tuple[selectors.SelectorKey, int]]:

@@ -11,7 +11,7 @@ from fivespot.adapters.telemetry.health import Check, answer
 from fivespot.core.errors import FivespotError
 
 Handler = Callable[[web.Request], Awaitable[web.StreamResponse]]
-_PATIENCE = 1.0
+_SHUTDOWN_TIMEOUT = 1.0
 """Seconds that requests in flight get at shutdown."""
 
 
@@ -79,7 +79,7 @@ async def _listen(stack: AsyncExitStack, address: str, port: int, paths: Mapping
     app = web.Application()
     for path, handler in paths.items():
         app.router.add_get(path, handler)
-    runner = web.AppRunner(app, access_log=None, handle_signals=False, shutdown_timeout=_PATIENCE)
+    runner = web.AppRunner(app, access_log=None, handle_signals=False, shutdown_timeout=_SHUTDOWN_TIMEOUT)
     await runner.setup()
     stack.push_async_callback(runner.cleanup)
     site = web.TCPSite(runner, address, port)

@@ -13,7 +13,7 @@ import click
 from fivespot.adapters.extras import how_to_install
 from fivespot.adapters.node.details import HAS_PSUTIL, Details, details_of
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.adapters.node.workers import PATIENCE, Job
+from fivespot.adapters.node.workers import JOB_WAIT, Job
 from fivespot.adapters.options import is_given, setting
 from fivespot.agent.config.file import load
 from fivespot.agent.config.node_list import service_follows_node
@@ -122,7 +122,7 @@ def survey(config: AgentConfig, procfs: Procfs) -> Survey:
     for pid in _pids(procfs):
         # Processes that hang reach their deadlines together.
         jobs.append(Job(functools.partial(_examine, procfs, pid, matcher, itself)))
-        jobs[-1].wait(PATIENCE)
+        jobs[-1].wait(JOB_WAIT)
     for facts, answer in filter(None, map(Job.result, jobs)):
         hanging += [facts.pid] * facts.hangs
         processes += 1

@@ -38,7 +38,7 @@ if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
     from fivespot.adapters.kube.client.resources import Object, Resource
 
-_PATIENCE = 60
+_COLLECTOR_TIMEOUT = 60
 """Seconds in which Kubernetes' garbage collector has to release the machines. It takes less than one."""
 
 _LEFT = """\
@@ -95,8 +95,10 @@ def command(
     """
     require_one_scope(selection)
 
-    patience = timeout if yes else None
-    machines, cleanups, summary = asyncio.run(_uninstall(cluster, selection.scope(), patience, open_nodes))
+    drain_timeout = timeout if yes else None
+    machines, cleanups, summary = asyncio.run(
+        _uninstall(cluster, selection.scope(), drain_timeout, open_nodes)
+    )
     rows = [(name_of(each), _phase(each), what_stays(each, open_nodes=open_nodes)) for each in machines]
     if output == "json":
         entries = [
@@ -114,12 +116,12 @@ def command(
 
 
 async def _uninstall(
-    cluster: ClusterAccess, namespace: str | None, patience: timedelta | None, open_nodes: bool
+    cluster: ClusterAccess, namespace: str | None, drain_timeout: timedelta | None, open_nodes: bool
 ) -> "tuple[list[Object], list[Cleanup], str]":
-    """Return the machines, the changes to Nodes and a summary. Without `patience`, change nothing."""
+    """Return the machines, the changes to Nodes and a summary. Without `drain_timeout`, change nothing."""
     from fivespot.adapters.kube.client.errors import KindNotServed  # noqa: PLC0415 - not for --help
 
-    kind, yes = SCHEDULED_MACHINE, patience is not None
+    kind, yes = SCHEDULED_MACHINE, drain_timeout is not None
     async with await cluster.connect(announce=True) as gateway:
         try:
             resource = await gateway.resolve(kind.group, kind.name, kind.version)
@@ -138,7 +140,7 @@ async def _uninstall(
         )
         # Also with --yes: a user who may not read Nodes learns that before the deletion.
         cleanups = await clean_nodes(gateway, namespace, (), keys, dry_run=True) if open_nodes else []
-        if patience is None:
+        if drain_timeout is None:
             summary = f"Nothing was changed. --yes deletes {count}; what stays is in the last column."
             if open_nodes:
                 notes = cleanup_notes(cleanups, machines, done=False)
@@ -151,7 +153,7 @@ async def _uninstall(
             others = [each for each in machines if not plain_node(each)]
             await _wait_for_collector(gateway, resource, namespace, others)
         plain = [*filter(plain_node, machines)]
-        await _wait_for_nodes(gateway, resource, namespace, plain, patience, open_nodes=open_nodes)
+        await _wait_for_nodes(gateway, resource, namespace, plain, drain_timeout, open_nodes=open_nodes)
         if open_nodes:
             again = list((await gateway.list(resource, namespace)).each())
             cleanups = await clean_nodes(gateway, namespace, again, keys, dry_run=False)
@@ -239,7 +241,7 @@ async def _wait_for_nodes(
     resource: "Resource",
     namespace: str | None,
     machines: "Sequence[Object]",
-    patience: timedelta,
+    drain_timeout: timedelta,
     *,
     open_nodes: bool,
 ) -> None:
@@ -253,7 +255,7 @@ async def _wait_for_nodes(
     click.echo(f"Waiting for the controller to close {counted(len(machines), 'Node')}; {_START}", err=True)
     click.echo(f"To see what a drain waits for: 5spot explain {name_of(machines[0])}", err=True)
     with progress("draining Nodes"):
-        left = await _remaining(gateway, resource, namespace, machines, patience.total_seconds())
+        left = await _remaining(gateway, resource, namespace, machines, drain_timeout.total_seconds())
     if left:
         # The next run does not see the machines that are gone by then.
         by_hand = open_command(sorted(set(map(plain_node, machines))))
@@ -287,7 +289,7 @@ async def _wait_for_collector(
     Raises:
         click.ClickException: some still exist after a minute.
     """
-    if not (left := await _remaining(gateway, resource, namespace, machines, _PATIENCE)):
+    if not (left := await _remaining(gateway, resource, namespace, machines, _COLLECTOR_TIMEOUT)):
         return
     count = counted(len(left), "ScheduledMachine still exists", "ScheduledMachines still exist")
     raise click.ClickException(

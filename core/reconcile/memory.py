@@ -87,14 +87,14 @@ class Memory:
     drain: DrainHistory = DrainHistory()
     heartbeat: HeartbeatTimer = attrs.Factory(HeartbeatTimer)
 
-    def waits_until(self, patience: float, now: float, *, pending: bool) -> float | None:
+    def waits_until(self, timeout: float, now: float, *, pending: bool) -> float | None:
         """Return until when to wait for first answers that are `pending`; None to decide now."""
         if not pending:
             self.waiting_since = None
             return None
         if self.waiting_since is None:
             self.waiting_since = now
-        return until if (until := self.waiting_since + patience) > now else None
+        return until if (until := self.waiting_since + timeout) > now else None
 
     def head_start_until(self, now: float, *, owner_waits: bool) -> float | None:
         """Return until when to leave the pods to the removal; None if there is no wait. Set `stops_work`."""

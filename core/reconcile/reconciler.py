@@ -23,7 +23,7 @@ from fivespot.core.reconcile.hosts import Hosts
 from fivespot.core.reconcile.memory import Memory, Recording
 from fivespot.core.reconcile.outcome import Outcome
 from fivespot.core.reconcile.result import Progress, Result
-from fivespot.core.reconcile.urgency import URGENT_PATIENCE, only_reports_creation, patience_with
+from fivespot.core.reconcile.urgency import URGENT_TIMEOUT, only_reports_creation, sync_timeout
 
 _CONFIRMATIONS: Final = len(Part)
 _RECOUNT: Final = 60.0
@@ -77,8 +77,8 @@ class Reconciler:
     async def reconcile(self, key: str, view: MachineView, memory: Memory) -> Result:
         """Take the next step of a machine."""
         pending = self.observer.follow(view, memory)
-        patience = URGENT_PATIENCE if self.urgent else patience_with(self.fleet_size())
-        if (until := memory.waits_until(patience, self.clock.monotonic(), pending=pending)) is not None:
+        timeout = URGENT_TIMEOUT if self.urgent else sync_timeout(self.fleet_size())
+        if (until := memory.waits_until(timeout, self.clock.monotonic(), pending=pending)) is not None:
             # The first answer enqueues this machine. If none arrives in time, decide without it.
             return Result(Progress.WAITING, at=(until,))
         decided = await self._decide(view, memory)

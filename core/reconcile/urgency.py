@@ -83,22 +83,22 @@ def only_reports_creation(stored: ScheduledMachineStatus, decision: Decision) ->
     return quiet and new.phase == Phase.PENDING.value and is_lent(new) and not is_lent(stored)
 
 
-URGENT_PATIENCE: Final = 3.0
+URGENT_TIMEOUT: Final = 3.0
 """Seconds for which an urgent machine waits for its child cluster. The owner needs the host now."""
 
 
-BORROWERS_PATIENCE: Final = 0.15
+BORROWER_WRITE_TIMEOUT: Final = 0.15
 """Seconds to wait for a write that only borrowers need: the mark of a pod, or the labels of a Node."""
-_LEAST_PATIENCE: Final = 5.0
-_PATIENCE_PER_MACHINE: Final = 0.01
+_LEAST_SYNC_TIMEOUT: Final = 5.0
+_SYNC_TIMEOUT_PER_MACHINE: Final = 0.01
 
 
-def patience_with(machines: int) -> float:
+def sync_timeout(machines: int) -> float:
     """Return the seconds to wait for the first answer of a watch or a child cluster, in a fleet of this size.
 
     A decision without it reports a fault. The first lists of 10,000 machines take half a minute.
     """
-    return max(_LEAST_PATIENCE, machines * _PATIENCE_PER_MACHINE)
+    return max(_LEAST_SYNC_TIMEOUT, machines * _SYNC_TIMEOUT_PER_MACHINE)
 
 
 def leaves_without_drain(capi: CapiMachineView) -> bool:

@@ -11,7 +11,7 @@ from tests.support.site.virtual_time import VirtualClock, run_virtually
 
 pytestmark = pytest.mark.one_way("only a Machine can be taken back without its cluster")
 
-PATIENCE = timedelta(seconds=4)
+TIMEOUT = timedelta(seconds=4)
 
 
 @pytest.mark.parametrize("verbs", [("list", "patch", "delete"), ("patch", "delete")], ids=["all", "writes"])
@@ -27,7 +27,7 @@ def test_reclaimed_machine_is_deleted_without_its_child(verbs: tuple[str, ...]) 
                 asked = clock.now()
                 ask_for_the_host(here)
                 await here.until(lambda: any(entry.asked.verb == "delete" for entry in here.management.audit))
-                assert clock.now() - asked <= PATIENCE
+                assert clock.now() - asked <= TIMEOUT
             finally:
                 await here.end()
 

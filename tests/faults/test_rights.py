@@ -27,7 +27,7 @@ from tests.support.site.way import Way
 pytestmark = pytest.mark.usefixtures("way")
 
 CALM = "calm"
-PATIENCE = 200
+MOST_ROUNDS = 200
 """The number of checks for the report, with 5 seconds between them."""
 OPENS, ENDS = "a machine that opens", "an object that is deleted while its machine opens"
 NEEDS = {
@@ -167,7 +167,7 @@ def test_missing_right_is_named_and_works_after_the_grant(
             async with here.restarted():
                 telling = asyncio.ensure_future(STORIES[NEEDS.get(_word(right), OPENS)](here))
                 try:
-                    for _ in range(PATIENCE):
+                    for _ in range(MOST_ROUNDS):
                         if _said(here, right, caplog.text):
                             break
                         await here.rest(5)

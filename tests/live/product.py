@@ -31,7 +31,7 @@ CONTROLLER, PROVIDER, STAND_IN = "test:controller", "test:provider", "test:stand
 IN_CHILD = "test:controller-in-child"
 """The controller's user in a child cluster, according to the kubeconfig for it."""
 ADMINS = ("system:masters",)
-PATIENCE = 60.0
+TIMEOUT = 60.0
 _LEASE = {"FIVESPOT_LEASE_DURATION": "60", "FIVESPOT_RENEW_DEADLINE": "50"}
 """On a busy machine, a server may not answer for the ten seconds after which a leader ends by default."""
 DIES_WITH_US = ("setpriv", "--pdeathsig", "KILL", "--") if sys.platform == "linux" else ()
@@ -115,7 +115,7 @@ class World:
             sm["metadata"]["name"]: sm.get("status", {}).get("phase", "") for sm in self.get(namespace, "sm")
         }
 
-    def wait_for_phases(self, namespace: str, wanted: Mapping[str, str], seconds: float = PATIENCE) -> None:
+    def wait_for_phases(self, namespace: str, wanted: Mapping[str, str], seconds: float = TIMEOUT) -> None:
         """Wait until the machines have these phases."""
         what = f"phases {dict(wanted)}"
         try:
@@ -144,7 +144,7 @@ class World:
         before = self._led()
         self.plane.kubectl("delete", "lease", "5spot-leader", "-n", SYSTEM_NAMESPACE, "--ignore-not-found")
         self.controller.start()
-        wait_until(lambda: self._led() > before, seconds=PATIENCE, what="the controller leads again")
+        wait_until(lambda: self._led() > before, seconds=TIMEOUT, what="the controller leads again")
 
     def _led(self) -> int:
         return [entry["message"] for entry in self.controller.logged()].count("leading")

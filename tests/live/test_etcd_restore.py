@@ -7,7 +7,7 @@ import pytest
 
 from fivespot.core.names import RECLAIM_REQUESTED
 from tests.live import product
-from tests.live.product import PATIENCE, Process, machine
+from tests.live.product import TIMEOUT, Process, machine
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
 
@@ -33,7 +33,7 @@ def test_standby_takes_over_and_reclaims_after_a_restore(
         stack.callback(standby.kill)
         wait_until(
             lambda: "standby: " in standby.log.read_text(),
-            seconds=PATIENCE,
+            seconds=TIMEOUT,
             what="the standby knows the Lease",
         )
         world.controller.kill()

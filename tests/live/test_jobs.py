@@ -32,7 +32,7 @@ from tests.support.node.scheduler import Scheduler
 # Run these tests one after the other, because `test_node.py` compares the state of the whole machine.
 pytestmark = pytest.mark.xdist_group("node")
 
-PATIENCE = 240
+TIMEOUT = 240
 PROGRAM = "secret-pricer"
 """The owner's program."""
 _CONTROLLERS = ("job", "cronjob", "deployment", "replicaset", "persistentvolume-binder")
@@ -63,7 +63,7 @@ class Floor:
         ]
 
     def reach(self, phase: str) -> None:
-        self.world.wait_for_phases(self.name, {self.name: phase}, seconds=PATIENCE)
+        self.world.wait_for_phases(self.name, {self.name: phase}, seconds=TIMEOUT)
 
     def until(self, what: str, done: Callable[[], object]) -> None:
         """Wait, but not if a Job has failed."""
@@ -73,7 +73,7 @@ class Floor:
                 assert not job["status"].get("failed"), f"a pod counts as failed: {job['status']}"
             return done()
 
-        wait_until(done_or_failed, seconds=PATIENCE, what=what, every=0.5)
+        wait_until(done_or_failed, seconds=TIMEOUT, what=what, every=0.5)
 
     def is_refused(self, prefix: str, why: str) -> bool:
         """Return whether these pods exist, and the scheduler has refused the desk for this reason."""
@@ -104,7 +104,7 @@ def floor(world: World, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fl
     work = tmp_path_factory.mktemp("desk-")
     made, name = Floor(world, work.name, work), work.name
     product.namespace_with_cluster(world, name, "grid")
-    wait_until(lambda: world.get(name, "sa", "default"), seconds=PATIENCE, what="pods have an account")
+    wait_until(lambda: world.get(name, "sa", "default"), seconds=TIMEOUT, what="pods have an account")
     size, shared = {"storage": "1Mi"}, {"accessModes": ["ReadWriteMany"]}
     volume = {"capacity": size, "hostPath": {"path": str(work)}, **shared}
     claim = {"resources": {"requests": size}, "volumeName": name, **shared}
@@ -117,7 +117,7 @@ def floor(world: World, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Fl
     yield made
     made.kubectl("delete", "cronjobs,jobs,deployments", "--all", "--wait=false")
     made.change(killSwitch=True)
-    wait_until(lambda: not world.get(name, "nodes"), seconds=PATIENCE, what="the desk has left", every=0.5)
+    wait_until(lambda: not world.get(name, "nodes"), seconds=TIMEOUT, what="the desk has left", every=0.5)
 
 
 def _object(version: str, kind: str, name: str, spec: dict[str, Any], **metadata: str) -> dict[str, Any]:

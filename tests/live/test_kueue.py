@@ -34,7 +34,7 @@ from tests.support.node.scheduler import Scheduler
 pytestmark = [pytest.mark.xdist_group("node"), pytest.mark.ci(0), pytest.mark.timeout(1800)]
 
 TEAM = "team"
-PATIENCE = 120
+TIMEOUT = 120
 QUEUE = (FOLDER / "kueue.yaml").read_text()
 
 
@@ -126,7 +126,7 @@ class Team:
                 assert not job["status"].get("failed"), f"a pod counts as failed: {job['status']}"
             return done()
 
-        wait_until(done_or_failed, seconds=PATIENCE, what=what, every=0.5)
+        wait_until(done_or_failed, seconds=TIMEOUT, what=what, every=0.5)
 
     def waits(self, job: str) -> None:
         """Wait until Kueue has found no room for a Job, and the Job has no pods."""

@@ -9,7 +9,7 @@ import pytest
 from fivespot.core.instant import format_instant
 from fivespot.core.names import LEAVES_AT, LEAVING_TAINT, OVERRIDE
 from tests.live import product
-from tests.live.product import PATIENCE, World
+from tests.live.product import TIMEOUT, World
 from tests.live.ways import add_machine
 from tests.support.controlplane.pytest_plugin import StartControlPlane
 from tests.support.controlplane.waiting import wait_until
@@ -56,7 +56,7 @@ def wait_for_scheduler(world: World, name: str, expected: str) -> None:
         pod = world.get(NAMESPACE, "pod", name)
         return expected in (pod["spec"].get("nodeName") or str(pod["status"].get("conditions")))
 
-    wait_until(has_result, seconds=PATIENCE, what=f"{expected} for pod {name}", every=0.5)
+    wait_until(has_result, seconds=TIMEOUT, what=f"{expected} for pod {name}", every=0.5)
 
 
 def test_scheduler_follows_the_announced_end(world: World, way: type[Way]) -> None:
@@ -74,7 +74,7 @@ def test_scheduler_follows_the_announced_end(world: World, way: type[Way]) -> No
     world.apply(product.schedule(NAMESPACE, now - HOUR, now + HOUR))
     wait_until(
         lambda: any(event["reason"] == "LeavingSoon" for event in world.get(NAMESPACE, "events")),
-        seconds=PATIENCE,
+        seconds=TIMEOUT,
         what="the Event LeavingSoon",
         every=0.5,
     )

@@ -19,7 +19,7 @@ import pytest
 from fivespot.core.decision.node.stop_work import HEAD_START
 from fivespot.core.instant import parse_instant
 from fivespot.core.names import CORDONED_BY, RECLAIM_REASON, RECLAIM_REQUESTED, SKIP_REMEDIATION
-from fivespot.core.reconcile.urgency import URGENT_PATIENCE
+from fivespot.core.reconcile.urgency import URGENT_TIMEOUT
 from tests.live import product
 from tests.live.product import CONTROLLER, IN_CHILD, PROVIDER, World, machine
 from tests.support.controlplane.commands import DEFAULT_CONTROLLERS
@@ -509,7 +509,7 @@ def test_reclaim_stops_containers_before_the_host(lab: Lab) -> None:
     assert lab.evictions("owner") == {}
     pod_deleted_at = lab.when("delete", "pods", "owner", "stubborn", IN_CHILD)
     deleted_at = lab.deleted_at("owner", "owner")
-    assert deleted_at - begun >= timedelta(seconds=URGENT_PATIENCE)
+    assert deleted_at - begun >= timedelta(seconds=URGENT_TIMEOUT)
     # If the pod's deletion is late, the owner does not wait for all of the time after it.
     if pod_deleted_at - begun < timedelta(seconds=HEAD_START):
         assert deleted_at - pod_deleted_at >= timedelta(seconds=3.4)

@@ -17,7 +17,7 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.names import CONTROLLER_TOKEN, SYSTEM_NAMESPACE
 
 _SECRET: Final = f"Secret {SYSTEM_NAMESPACE}/{CONTROLLER_TOKEN}"
-_PATIENCE: Final = 30
+_TOKEN_TIMEOUT: Final = 30
 """Seconds in which Kubernetes has to write the token into a new Secret. It takes less than one."""
 
 
@@ -45,7 +45,7 @@ async def account_kubeconfig(gateway: Gateway, context: Context) -> str:
 
 
 async def _token_data(gateway: Gateway) -> dict[str, str]:
-    for _ in range(_PATIENCE):
+    for _ in range(_TOKEN_TIMEOUT):
         try:
             data: dict[str, str] = (await gateway.get(SECRETS, SYSTEM_NAMESPACE, CONTROLLER_TOKEN)).get(
                 "data"
@@ -57,7 +57,7 @@ async def _token_data(gateway: Gateway) -> dict[str, str]:
             return data
         await asyncio.sleep(1)
     raise FivespotError(
-        f"{_SECRET} has no token after {_PATIENCE} s; check that kube-controller-manager runs"
+        f"{_SECRET} has no token after {_TOKEN_TIMEOUT} s; check that kube-controller-manager runs"
     )
 
 

@@ -37,7 +37,7 @@ URGENT = Backoff(first=0.5, most=2.0)
 _TRIES = 4
 _URGENT_TRIES = 2
 """Fewer, because the caller retries within seconds, too."""
-_PATIENCE = 10.0
+_RETRY_TIMEOUT = 10.0
 """Seconds within which a read is retried. After that, its caller has to handle the unreachable server."""
 
 
@@ -58,4 +58,4 @@ def before_retry(
     delay = REQUEST.delay(tries, random)
     if error.retry_after is not None:
         delay += error.retry_after
-    return delay if elapsed + delay <= (URGENT.most if urgent else _PATIENCE) else None
+    return delay if elapsed + delay <= (URGENT.most if urgent else _RETRY_TIMEOUT) else None

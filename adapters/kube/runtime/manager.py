@@ -99,12 +99,12 @@ async def lead(
     *,
     election: Election,
     default_name: str,
-    patience: float = FINISH_SECONDS,
+    finish_timeout: float = FINISH_SECONDS,
     component: str = "controller",
 ) -> None:
     """Run controllers while this process leads, or at once without election, until `process.stop` is set.
 
-    At shutdown, the reconciles in flight finish, and then the Lease is released. After `patience` seconds, or
+    At shutdown, the reconciles in flight finish, and then the Lease is released. After `finish_timeout` seconds, or
     if a controller fails, the Lease is left to expire: a cancelled request may still be applied.
 
     Raises:
@@ -124,7 +124,7 @@ async def lead(
         if asked.done() and not work.done() and (elector is None or elector.leads()):
             for controller in controllers:
                 controller.stop()
-            await asyncio.wait((work, electing), timeout=patience, return_when=asyncio.FIRST_COMPLETED)
+            await asyncio.wait((work, electing), timeout=finish_timeout, return_when=asyncio.FIRST_COMPLETED)
             if not work.done():
                 _LOG.warning(
                     "cancelled reconciles that did not finish in time; the Lease was not released, "

@@ -38,7 +38,7 @@ SHORTEST, LONGEST = 120.0, 240.0
 """Limits of a watch's timeout in seconds. It is random, so that watches do not all end together."""
 LOOK_AGAIN = 30.0
 """Seconds, plus or minus 20 %, after which a kind that is not served is listed again."""
-_PATIENCE = 60.0
+_LONGEST_RETRY_AFTER = 60.0
 """The longest Retry-After to respect, in seconds: a wrong header must not stop the reflector for good."""
 _MOMENT = 0.5
 """Seconds before the watch of a `brief` reflector. It saves a connection if the cache is dropped by then."""
@@ -101,7 +101,9 @@ class Reflector(Generic[V]):
         self.failing: ApiError | None = None
         self.restart_reasons: Counter[str] = Counter()
         self._selection = (self._namespace, self._label_selector, self._field_selector)
-        self._backoff, self._patience = (URGENT, URGENT.most) if self._urgent else (STREAM, _PATIENCE)
+        self._backoff, self._longest_retry_after = (
+            (URGENT, URGENT.most) if self._urgent else (STREAM, _LONGEST_RETRY_AFTER)
+        )
         self._interrupted = False
         self._state = Watching(self._read, self._tokens, labelled=self._label_selector is not None)
         self._before_unserved: dict[Key, V] = {}
@@ -289,7 +291,8 @@ class Reflector(Generic[V]):
             extra={"resource": self.resource.label, "failures": self._failures},
         )
         return max(
-            self._backoff.delay(self._failures, self._random), min(error.retry_after or 0.0, self._patience)
+            self._backoff.delay(self._failures, self._random),
+            min(error.retry_after or 0.0, self._longest_retry_after),
         )
 
     def _alive(self) -> None:

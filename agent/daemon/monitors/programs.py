@@ -11,7 +11,7 @@ import attrs
 
 from fivespot.adapters.node.proc_files import LIMIT_OLD
 from fivespot.adapters.node.procfs import Examined, Procfs
-from fivespot.adapters.node.workers import MAX_WORKERS, PATIENCE, Job, waiting
+from fivespot.adapters.node.workers import JOB_WAIT, MAX_WORKERS, Job, waiting
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.matching.lasting import Earlier
@@ -131,7 +131,7 @@ class Programs:
             self._procfs.examine, pid, self._matcher, self._itself, announced=announced, earlier=earlier
         )
         reading = _Reading(Job(examine), pid, announced, self._matcher, counted)
-        if reading.job.wait(PATIENCE):
+        if reading.job.wait(JOB_WAIT):
             self._take(reading)
         else:
             self._late = [*self._late, reading]

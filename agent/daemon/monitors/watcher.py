@@ -6,7 +6,7 @@ from typing import Final, NoReturn
 
 from fivespot.adapters.node.detector import Choice, Detector, open_detector
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.adapters.node.workers import PATIENCE
+from fivespot.adapters.node.workers import JOB_WAIT
 from fivespot.agent.config.file import ListFile
 from fivespot.agent.daemon.monitors.host import HostMonitor
 from fivespot.agent.daemon.monitors.programs import Programs
@@ -113,13 +113,13 @@ class Watcher:
     def finish_scan(self) -> None:
         """Match the remaining processes of the scan."""
         while self._is_scanning:
-            time.sleep(0 if self._programs.has_unread else PATIENCE)
+            time.sleep(0 if self._programs.has_unread else JOB_WAIT)
             self._scan_next()
 
     def _longest_wait(self) -> float:
         if self._programs.has_unread:
             return 0
-        return _CHECK_INTERVAL if self._programs.is_done else PATIENCE
+        return _CHECK_INTERVAL if self._programs.is_done else JOB_WAIT
 
     def _report(self, reason: str, executable: str) -> bool:
         return expects_request(self._store.send(Matched(reason, executable)))

@@ -49,7 +49,7 @@ Scenario = Callable[[LeaseServer, Work, asyncio.Event, "asyncio.Task[None]"], Co
 
 
 def led(
-    scenario: Scenario, *, held_by: str = "", enabled: bool = True, patience: float = FINISH_SECONDS
+    scenario: Scenario, *, held_by: str = "", enabled: bool = True, finish_timeout: float = FINISH_SECONDS
 ) -> None:
     """Run a scenario beside `lead`."""
 
@@ -60,7 +60,9 @@ def led(
         election = Election(enabled=enabled, name=None, namespace=NAMESPACE, timing=QUICK)
         async with scripted(leases.handler) as server, connected(server) as gateway:
             process = Process(gateway, stop, Metrics())
-            leading = lead(process, [work], election=election, default_name=NAME, patience=patience)
+            leading = lead(
+                process, [work], election=election, default_name=NAME, finish_timeout=finish_timeout
+            )
             leader = asyncio.create_task(leading)
             await scenario(leases, work, stop, leader)
 
@@ -97,7 +99,7 @@ def test_work_that_does_not_end_leaves_the_lease_to_expire(
         assert work.cancelled
         assert leases.holder
 
-    led(scenario, patience=0.2)
+    led(scenario, finish_timeout=0.2)
     assert "the Lease was not released" in caplog.text
 
 

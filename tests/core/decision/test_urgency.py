@@ -9,7 +9,7 @@ from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus, Shu
 from fivespot.core.decision.observation import FoundTaint, MachineView, NodeView, ProviderView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import CLOSED_TAINT, CONSENT, OVERRIDE, RECLAIM_REQUESTED
-from fivespot.core.reconcile.urgency import Urgency, patience_with, urgency_of
+from fivespot.core.reconcile.urgency import Urgency, sync_timeout, urgency_of
 from tests.support import builders
 from tests.support.desks import plain_desk
 
@@ -52,7 +52,7 @@ def test_reclaim_request_is_urgent_if_the_machine_exists() -> None:
 
 
 def test_large_fleet_waits_longer_for_its_first_lists() -> None:
-    assert [patience_with(machines) for machines in (1, 500, 10_000)] == [5, 5, 100]
+    assert [sync_timeout(machines) for machines in (1, 500, 10_000)] == [5, 5, 100]
 
 
 def test_request_on_a_lent_plain_node_is_urgent_without_status() -> None:

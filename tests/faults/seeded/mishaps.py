@@ -219,14 +219,14 @@ async def health_check_condemns(night: Night, name: str) -> None:
 
 async def health_check_is_impatient(night: Night, name: str) -> None:
     """A host does not join, and a health check condemns each of its Machines after the same time."""
-    patience, end = night.chance.choice((120, 600)), night.here.clock.monotonic() + 1100
+    delay, end = night.chance.choice((120, 600)), night.here.clock.monotonic() + 1100
     with night.fault_of(name):
         night.installer.flaws[name] = Flaw.NEVER_JOINS
         night.add(name)
         condemned = ""
         while night.here.clock.monotonic() < end:
             await night.until(f"{name} is created", lambda old=condemned: _uid(night, name) not in (old, ""))
-            await night.pause(patience, patience + 5)
+            await night.pause(delay, delay + 5)
             condemned = _condemn(night, name)
         night.answer(name, active=False)
         await night.until(f"{name} leaves", lambda: not night.here.made(name))

@@ -45,7 +45,7 @@ _KINDS = (
     *("requests fail",) * 3, "requests hang", "requests are lost", "streams end", "a server is away",
     "history is forgotten", OUTAGE,
 )  # fmt: skip
-_PATIENCE = 2400.0
+_TIMEOUT = 2400.0
 """Seconds for which a user waits: longer than the limit of each law."""
 
 
@@ -277,7 +277,7 @@ class Night:
     async def until(self, what: str, condition: Callable[[], object]) -> None:
         """Wait for a condition. If it never holds, record that, and raise TimeoutError."""
         with suppress(TimeoutError):
-            async with asyncio.timeout(_PATIENCE):
+            async with asyncio.timeout(_TIMEOUT):
                 await self.here.until(lambda: bool(condition()))
                 return
         self.given_up.append(what)

@@ -28,7 +28,7 @@ from tests.support.node.node import Node
 NAME: Final = "desk"
 V1: Final = Path("/sys/fs/cgroup/memory")
 _HERE: Final = Path(__file__).parent
-_PATIENCE: Final = 300
+_TIMEOUT: Final = 300
 _KUBELET: Final = {
     "enforceNodeAllocatable": ["pods"],
     # The default threshold, but only for the group of the pods. So only our limit can cause MemoryPressure.
@@ -59,7 +59,7 @@ class Desk:
         """Wait for the end of a line that the shell runs, and return its output."""
         output = b""
         while not (end := re.search(rb"status (\d+)\n\Z", output)):
-            is_readable = select.select([self._answers], [], [], _PATIENCE)[0]
+            is_readable = select.select([self._answers], [], [], _TIMEOUT)[0]
             more = os.read(self._answers, 65536) if is_readable else b""
             assert more, f"the desk has ended, or hangs in `{line}`: {output!r}\n{self._console()}"
             output += more

@@ -46,7 +46,7 @@ NAMESPACE = "ns"
 DESK = "desk-1"
 LONGEST_PAUSE = 31.0
 """Seconds, longer than any back-off of a stream."""
-_PATIENCE = 240.0
+_TIMEOUT = 240.0
 """The time limit of a scenario in seconds, for a busy machine."""
 
 
@@ -66,7 +66,7 @@ def run(scenario: Coroutine[Any, Any, None]) -> None:
     async def guarded() -> None:
         loop = asyncio.get_running_loop()
         loop.set_exception_handler(note)
-        async with asyncio.timeout(_PATIENCE):
+        async with asyncio.timeout(_TIMEOUT):
             await scenario
         # Closed connections finish in the next turns of the event loop.
         end = loop.time() + 30
@@ -429,7 +429,7 @@ def everywhere(check: Callable[[Following], Coroutine[Any, Any, None]]) -> None:
 async def noted(watched: Watched, checking: Coroutine[Any, Any, None]) -> None:
     """Await a check. If it raises an exception, add a note that names the kind."""
     try:
-        async with asyncio.timeout(_PATIENCE / 4):
+        async with asyncio.timeout(_TIMEOUT / 4):
             await checking
     except Exception as error:
         error.add_note(f"of the kind {watched}")

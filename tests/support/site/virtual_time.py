@@ -18,7 +18,7 @@ from tests.support.site.scenario import HandClock
 T = TypeVar("T")
 _GRAIN = 1e-5
 _TURN = 2e-9
-_PATIENCE = 60.0
+_TIMEOUT = 60.0
 _JUMPS = 60_000
 _BUSY_TURNS = 100_000
 
@@ -48,7 +48,7 @@ class _Selector(IdleSelector):
         due = [left for left in (timeout, self._clock.until_next()) if left is not None]
         if not due:
             # At its end, the event loop waits for a thread, which takes real time.
-            if found := selectors.DefaultSelector.select(self, _PATIENCE):
+            if found := selectors.DefaultSelector.select(self, _TIMEOUT):
                 return found
             raise Stuck("nothing is left to wait for")
         self._jumps += 1

@@ -17,7 +17,7 @@ from fivespot.core.decision.actions import DeletePod, Disruption, EvictPod
 from fivespot.core.decision.node.disruption import author_event, pod_condition
 from fivespot.core.names import FIELD_MANAGER
 from fivespot.core.ports import Clock
-from fivespot.core.reconcile.urgency import BORROWERS_PATIENCE
+from fivespot.core.reconcile.urgency import BORROWER_WRITE_TIMEOUT
 
 _LOG: Final = logging.getLogger(__name__)
 _PATCHES_IN_FLIGHT: Final = 8
@@ -48,7 +48,7 @@ class Authors:
             task = asyncio.create_task(_while_leading(self._mark(pod, pod.why)), name="mark a pod")
             self._marking.add(task)
             task.add_done_callback(self._marking.discard)
-            await asyncio.wait([task], timeout=BORROWERS_PATIENCE)
+            await asyncio.wait([task], timeout=BORROWER_WRITE_TIMEOUT)
             self._quiet_until = self._clock.monotonic() + _YIELD_SECONDS
 
     def ended(self, pod: DeletePod | EvictPod) -> None:
@@ -74,7 +74,7 @@ class Authors:
         await asyncio.sleep(max(0, min(self._quiet_until - self._clock.monotonic(), _YIELD_SECONDS)))
 
     async def _mark(self, pod: DeletePod, why: Disruption) -> None:
-        late_at = self._clock.monotonic() + BORROWERS_PATIENCE
+        late_at = self._clock.monotonic() + BORROWER_WRITE_TIMEOUT
         condition = pod_condition(why, self._clock.now())
         try:
             async with self._slots:

@@ -32,7 +32,7 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.access import KEPT
-from fivespot.core.reconcile.urgency import URGENT_PATIENCE
+from fivespot.core.reconcile.urgency import URGENT_TIMEOUT
 
 __all__ = ["OWN_CLUSTER", "Child", "ChildKey", "Children", "child_key", "unreachable"]
 
@@ -208,7 +208,7 @@ class Children:
         if key == OWN_CLUSTER:
             if entry.child is None:
                 # With shared slots, slow deletions of pods would delay the status and other reclaims.
-                gateway = self._gateway.second_client(slow_after=URGENT_PATIENCE)
+                gateway = self._gateway.second_client(slow_after=URGENT_TIMEOUT)
                 await self._swap(key, entry, self._made(key, entry, gateway), "")
             return
         try:
@@ -225,7 +225,7 @@ class Children:
                 allow_local=self._allow_local,
                 fence=self._gateway.fence,
                 answered=self._gateway.answered,
-                slow_after=URGENT_PATIENCE,
+                slow_after=URGENT_TIMEOUT,
             )
         except FivespotError as error:
             self._refuse(key, entry, text, unreachable(error, ""))

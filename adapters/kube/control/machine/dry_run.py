@@ -33,7 +33,7 @@ from fivespot.core.ports import Clock
 from fivespot.core.reconcile.outcome import StepFailed
 
 _LOG: Final = logging.getLogger(__name__)
-_PATIENCE: Final = 10.0
+_DRY_RUN_TIMEOUT: Final = 10.0
 _MOST_REMEMBERED: Final = 64
 _WORKERS: Final = 2
 """Each sends three requests at once, so they leave slots free. As many spares serve other namespaces."""
@@ -70,7 +70,7 @@ async def dry_run(client: Operations, machine: MachineView, capi_version: str, n
 
 async def _try(client: Operations, namespace: str, create: Create) -> DryRunError | None:
     try:
-        async with asyncio.timeout(_PATIENCE):
+        async with asyncio.timeout(_DRY_RUN_TIMEOUT):
             resource = await resource_for(client, create)
             await client.create(resource, namespace, create.manifest, strict=create.strict, dry_run=True)
     except AlreadyExists:
@@ -78,7 +78,7 @@ async def _try(client: Operations, namespace: str, create: Create) -> DryRunErro
     except (Invalid, Forbidden, KindNotServed, StepFailed) as error:
         return DryRunError(create=create, message=str(error))
     except (ApiError, TimeoutError) as error:
-        why = error.message if isinstance(error, ApiError) else f"time-out after {_PATIENCE:g} s"
+        why = error.message if isinstance(error, ApiError) else f"time-out after {_DRY_RUN_TIMEOUT:g} s"
         return DryRunError(create=create, message=f"{create.manifest['kind']}: {why}", answered=False)
     return None
 

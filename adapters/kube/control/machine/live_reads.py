@@ -20,7 +20,7 @@ from fivespot.core.decision.reading import read_pooled_host
 from fivespot.core.decision.reading.volumes import attached_to, blocking_volumes
 from fivespot.core.names import K0SMOTRON_POOLED_KIND, group_of
 from fivespot.core.ports import Clock
-from fivespot.core.reconcile.urgency import URGENT_PATIENCE
+from fivespot.core.reconcile.urgency import URGENT_TIMEOUT
 
 T = TypeVar("T")
 
@@ -72,7 +72,7 @@ class LiveReads:
         except (ApiError, KindNotServed) as error:
             return child.unreadable(error, "")
         except TimeoutError:
-            return child.unreadable(None, f"its pods were not listed within {URGENT_PATIENCE:g} s")
+            return child.unreadable(None, f"its pods were not listed within {URGENT_TIMEOUT:g} s")
 
     async def _from(self, child: Child, obs: Observation, part: Part) -> Known[Any]:
         client = child.gateway.operations(urgent=self._urgent)
@@ -85,7 +85,7 @@ class LiveReads:
             return Absent()
         if part is Part.PODS:
             stream = pods_stream(node.name)
-            async with asyncio.timeout(URGENT_PATIENCE):
+            async with asyncio.timeout(URGENT_TIMEOUT):
                 listed = await client.list(resources.PODS, field_selector=stream.fields)
             # This list ends a reclaim. The other pods are deleted by now, so they do not wait.
             await child.daemon_sets.tried(obs.machine.metadata.key, seconds=0.5)

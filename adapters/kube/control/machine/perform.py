@@ -26,7 +26,7 @@ from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.reconcile.outcome import Outcome, StepFailed
 from fivespot.core.reconcile.repeats import NodeWrite, changes_of
-from fivespot.core.reconcile.urgency import BORROWERS_PATIENCE, URGENT_PATIENCE, Urgency, urgency_of
+from fivespot.core.reconcile.urgency import BORROWER_WRITE_TIMEOUT, URGENT_TIMEOUT, Urgency, urgency_of
 
 
 @attrs.define(eq=False, repr=False)
@@ -72,7 +72,7 @@ class KubePerformer:
                     await self._label(machine, action, send, outcome)
                 elif self._is_urgent(machine):
                     # The clean-up after a reclaim is not urgent, but must not wait for a silent cluster.
-                    async with asyncio.timeout(URGENT_PATIENCE):
+                    async with asyncio.timeout(URGENT_TIMEOUT):
                         done = await self._children.writes.perform(child_key(machine), action, send)
                     outcome.evicted |= done.evicted
                     outcome.blocked += done.blocked
@@ -81,7 +81,7 @@ class KubePerformer:
         except Conflict:
             raise
         except TimeoutError as error:
-            message = f"the child cluster has not answered for {URGENT_PATIENCE:g} s"
+            message = f"the child cluster has not answered for {URGENT_TIMEOUT:g} s"
             raise StepFailed(action, reasons.CHILD_CLUSTER_UNREACHABLE, message) from error
         except (ApiError, KindNotServed) as error:
             reason = error.reason if isinstance(error, ApiError) else "NotServed"
@@ -109,7 +109,7 @@ class KubePerformer:
     async def _label(self, machine: MachineView, action: act.SetLabels, send: Send, outcome: Outcome) -> None:
         """Wait only briefly, because a reclaim of the machine waits for this reconcile. The write goes on."""
         try:
-            async with asyncio.timeout(BORROWERS_PATIENCE):
+            async with asyncio.timeout(BORROWER_WRITE_TIMEOUT):
                 await self._children.writes.perform(child_key(machine), action, send)
         except TimeoutError:
             outcome.outdated = True

@@ -40,7 +40,7 @@ from fivespot.core.reconcile.urgency import Urgency
 from fivespot.core.schedule.calendar_end import CalendarEnd, calendar_end
 
 _LOG: Final = logging.getLogger(__name__)
-_PATIENCE: Final = 5.0
+_MEMBER_CHECK_INTERVAL: Final = 5.0
 """Seconds between checks whether the first answer about a member has arrived."""
 
 
@@ -244,7 +244,7 @@ class ProviderController:
         known = self._known[key]
         if self._members.pending(key):
             # The first answer requeues this object, but a failure to get it does not. So check again later.
-            return Result(Progress.WAITING, at=(self._clock.monotonic() + _PATIENCE,))
+            return Result(Progress.WAITING, at=(self._clock.monotonic() + _MEMBER_CHECK_INTERVAL,))
         stored, meta = known.status, known.metadata
         if (unconfirmed := self._unconfirmed.get(key)) is not None and unconfirmed[1].status == stored:
             # The write whose response was lost has been applied.

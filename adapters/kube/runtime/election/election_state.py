@@ -174,7 +174,7 @@ class Electing:
         self.seen(record, now)
         if went_back and record.holder != self.identity:
             # Even if the restored Lease is free, a later holder may still lead.
-            self._free_at = now + self._patience(record)
+            self._free_at = now + self._takeover_delay(record)
 
     def written(self, write: Write, record: Record, now: float) -> None:
         """Report a successful write; `record` is the server's answer."""
@@ -222,15 +222,15 @@ class Electing:
             return
         self.leads_until = _NEVER
         self._overtaken = True
-        self._free_at = now + self._patience(record) if record.holder else _NEVER
+        self._free_at = now + self._takeover_delay(record) if record.holder else _NEVER
 
     def _vanished(self, before: Record, now: float) -> None:
         """Handle a deleted Lease. Its holder may not know that yet, so other candidates have to wait."""
         self.record = None
         # Wait also if the Lease was free when last seen: another candidate may have acquired it since.
         held = before.holder != self.identity
-        self._free_at = now + self._patience(before) if held else _NEVER
+        self._free_at = now + self._takeover_delay(before) if held else _NEVER
 
-    def _patience(self, record: Record) -> float:
+    def _takeover_delay(self, record: Record) -> float:
         # The holder may have another lease_duration than this process; the longer one counts.
         return max(float(record.duration), self.timing.lease_duration)

@@ -172,7 +172,7 @@ class Elector:
 
     async def _read(self) -> None:
         try:
-            async with asyncio.timeout(self._patience()):
+            async with asyncio.timeout(self._request_timeout()):
                 body = await self._gateway.get(LEASES, self._namespace, self._name)
         except (ApiError, TimeoutError) as error:
             if isinstance(error, NotFound) and not error.kind_not_served:
@@ -191,7 +191,7 @@ class Elector:
             self._led_until = before.renewed
         self._has_claimed = True
         try:
-            async with asyncio.timeout(self._patience()):
+            async with asyncio.timeout(self._request_timeout()):
                 answer = await self._put(write)
         except (Conflict, AlreadyExists):
             self._electing.doubted()
@@ -220,7 +220,7 @@ class Elector:
             return await self._gateway.update(LEASES, self._namespace, body)
         return await self._gateway.create(LEASES, self._namespace, body)
 
-    def _patience(self) -> float:
+    def _request_timeout(self) -> float:
         """Return a request's timeout in seconds. After a dead connection, a second try must fit in."""
         half = self._electing.timing.renew_deadline / 2
         left = self._electing.leads_until - self._clock.monotonic()

@@ -38,7 +38,7 @@ class OtherInstallations:
         self._namespace, self._name = namespace, name
         self._period = timing.renew_deadline / 2
         # Longer than a standby of the other installation needs to take over. Random, so that the two differ.
-        self._patience = timing.lease_duration * (2 + Random().random())  # noqa: S311 - jitter, not a secret
+        self._stale_after = timing.lease_duration * (2 + Random().random())  # noqa: S311 - jitter, not a secret
         self._seen: dict[str, tuple[str, float]] = {}
         self._told = ""
 
@@ -71,7 +71,7 @@ class OtherInstallations:
     async def _leader(self) -> str:
         """Return a sentence that names another installation's leader; empty if there is none.
 
-        A Lease that has not changed for `_patience` seconds has no leader.
+        A Lease that has not changed for `_stale_after` seconds has no leader.
         """
         try:
             listed = await self._gateway.list(LEASES, field_selector=f"metadata.name={self._name}")
@@ -87,6 +87,6 @@ class OtherInstallations:
             if version != record.version:
                 since = now
             self._seen[namespace] = (record.version, since)
-            if now - since < self._patience:
+            if now - since < self._stale_after:
                 found = f"{record.holder} is the leader, by Lease {namespace}/{self._name}"
         return found

@@ -38,8 +38,8 @@ def await_deletion(context: CapiContext, plan: Plan) -> Plan:
     if host is None or host.access is None or host.metadata.deleting_since is None:
         return plan
     # A key that has worked is kept for longer: the new one in the spec may be the mistake.
-    patience = context.policy.stalled_after if host.done and not host.failure else _PROVIDERS_TURN
-    due = later(host.metadata.deleting_since, patience)
+    timeout = context.policy.stalled_after if host.done and not host.failure else _PROVIDERS_TURN
+    due = later(host.metadata.deleting_since, timeout)
     if context.now < due:
         return attrs.evolve(plan, wakes=(*plan.wakes, due))
     return _unblock(context, plan, host, host.access)

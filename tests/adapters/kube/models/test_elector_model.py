@@ -195,8 +195,8 @@ class Candidate:
         self.busy = number = self.requests
         half = self.timing.renew_deadline / 2
         left = self.electing.leads_until - self.clock()
-        patience = min(half, left) if left > 0 else half
-        self.world.at(self.world.now + patience / self.rate, self.mine(lambda: self.answer(number, give_up)))
+        timeout = min(half, left) if left > 0 else half
+        self.world.at(self.world.now + timeout / self.rate, self.mine(lambda: self.answer(number, give_up)))
         send(number)
 
     def answer(self, number: int, means: Callable[[], None]) -> None:
