@@ -17,7 +17,7 @@ _CONTINUED: Final = " \\"
 _DEEPER: Final = 4
 
 
-class Row(NamedTuple):
+class FoldedRow(NamedTuple):
     """One row of a folded line: `before`, then the line from `start` up to `end`, then `after`."""
 
     before: str
@@ -26,25 +26,25 @@ class Row(NamedTuple):
     after: str = ""
 
 
-def rows_of(line: str, width: int) -> list[Row]:
+def rows_of(line: str, width: int) -> list[FoldedRow]:
     """Return rows of at most `width` characters. Only a word that no row can hold makes a longer one.
 
     A command stays in one row if it can. Otherwise its rows end with a backslash, so that a shell joins them.
     """
     if len(line.rstrip()) <= width:
-        return [Row("", 0, len(line))]
+        return [FoldedRow("", 0, len(line))]
     column = max((found.end() for found in _COLUMN.finditer(line)), default=0)
     # Further rows begin below the last column of a table. If that is too narrow, the cell begins a row.
     is_wide = 0 < column <= width // 2
     indent = column if is_wide else min(len(line) - len(line.lstrip()) + _DEEPER, width // 2)
-    rows, before, start, end, in_command = list[Row](), "", 0, 0, False
+    rows, before, start, end, in_command = list[FoldedRow](), "", 0, 0, False
     for first, last, continues in _words(line, width - indent):
         mark = len(_CONTINUED) * continues
         if end > start and (len(before) + last - start + mark > width or (first == column and not is_wide)):
-            rows.append(Row(before, start, end, _CONTINUED * in_command))
+            rows.append(FoldedRow(before, start, end, _CONTINUED * in_command))
             before, start = " " * max(0, min(indent, width - (last - first) - mark)), first
         end, in_command = last, continues
-    return [*rows, Row(before, start, end)]
+    return [*rows, FoldedRow(before, start, end)]
 
 
 def folded(text: str, width: int) -> str:

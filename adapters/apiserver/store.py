@@ -26,7 +26,7 @@ class Revision:
     revision: int
 
 
-class Store:
+class ObjectStore:
     """The objects of each resource. Resources are named `plural.group`.
 
     Attributes:

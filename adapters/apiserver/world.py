@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from fivespot.adapters.apiserver.errors import Cause, Object, not_found
 from fivespot.adapters.apiserver.events import core_event
 from fivespot.adapters.apiserver.kinds import CORE_EVENT, CRD, NAMESPACE, ApiKind, Kinds
-from fivespot.adapters.apiserver.store import Key, Store
+from fivespot.adapters.apiserver.store import Key, ObjectStore
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -49,7 +49,7 @@ class ApiWorld:
     """
 
     def __init__(self, now: Callable[[], datetime]) -> None:
-        self.store = Store()
+        self.store = ObjectStore()
         self.kinds = Kinds()
         self.ending: list[tuple[str, Key]] = []
         self.validate: Callable[[Object], Sequence[Cause]] = lambda _: ()

@@ -14,7 +14,7 @@ from fivespot.adapters.node.state_files import set_mark, write_state
 from fivespot.adapters.node.swap import SwapBans
 from fivespot.adapters.node.weights import NO_LIMIT, SHORTAGE
 from fivespot.core.agent.resources import memory
-from fivespot.core.agent.resources.memory import RecentUse, Room, Usage
+from fivespot.core.agent.resources.memory import MemoryUsage, RecentUse, Room
 from fivespot.core.agent.resources.own_pods import OwnPods
 from fivespot.core.agent.resources.shortage import Shortage, give_way, is_tight
 from fivespot.core.agent.resources.weights import Party, Setting, Values, parse_weight
@@ -134,7 +134,7 @@ class MemoryLimits:
         limits[self._setting(group)] = memory.pods_limit(room, pods, current, self._recent[group].peak)
         return limits, memory.bans_swap(room, pods)
 
-    def _measure(self, group: str) -> tuple[Room, Usage]:
+    def _measure(self, group: str) -> tuple[Room, MemoryUsage]:
         """Return the tightest room of a group of pods, and the usage of the pods."""
         before = self._groups.usage(group)
         rooms, parent = {"": self._room("")}, group

@@ -11,7 +11,7 @@ from typing import Final
 from fivespot.adapters.node.originals import kernel_text
 from fivespot.adapters.node.weights import has_processes
 from fivespot.core.agent.resources import memory
-from fivespot.core.agent.resources.memory import MIB, Usage
+from fivespot.core.agent.resources.memory import MIB, MemoryUsage
 from fivespot.core.agent.resources.own_pods import has_pod_groups, uid_of_group
 from fivespot.core.agent.resources.weights import parse_weight
 
@@ -39,7 +39,7 @@ class MemoryGroups:
         """Return the text of a file; empty if there is none."""
         return kernel_text(f"{self.top}/{group}/{name}")
 
-    def usage(self, group: str) -> Usage:
+    def usage(self, group: str) -> MemoryUsage:
         """Return the memory of a group, and of those in it."""
         in_swap = int(self.read(group, "memory.swap.current") or 0) if self.is_v2 else 0
         return memory.group_usage(self._charged(group), self.read(group, "memory.stat"), in_swap)

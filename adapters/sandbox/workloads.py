@@ -15,7 +15,7 @@ from fivespot.adapters.apiserver.errors import Object
 from fivespot.adapters.apiserver.evicting import is_ready
 from fivespot.adapters.apiserver.kinds import BUDGET, NODE, POD
 from fivespot.adapters.apiserver.selectors import matches_label_selector
-from fivespot.adapters.apiserver.store import Key, Revision, Store
+from fivespot.adapters.apiserver.store import Key, ObjectStore, Revision
 
 _NOT_READY: Final = "node.kubernetes.io/not-ready"
 EVENTS: Final = "events.events.k8s.io"
@@ -29,7 +29,7 @@ class Workloads:
     It also deletes the oldest Events, as the API server does after an hour.
     """
 
-    def __init__(self, store: Store) -> None:
+    def __init__(self, store: ObjectStore) -> None:
         self._store = store
         self._planned = False
         self._events: deque[Key] = deque()

@@ -7,15 +7,15 @@ from typing import Final, NamedTuple
 
 import attrs
 
-from fivespot.adapters.telemetry.metrics import Sample, State
+from fivespot.adapters.telemetry.metrics import Sample, ScrapedGauge
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
-from fivespot.core.api.reasons import Severity
+from fivespot.core.api.reasons import ReasonSeverity
 from fivespot.core.decision.lending import is_lent, is_switched_off, lost_access
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.phase import Phase
-from fivespot.core.decision.status.judge import Trouble, due_back, is_joining, judge
+from fivespot.core.decision.status.judge import MachineTrouble, due_back, is_joining, judge
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.memory import Memory
 
@@ -26,7 +26,7 @@ class _Judged(NamedTuple):
     """A machine and its troubles. While the machine is not edited, they change only when it is `due` back."""
 
     view: MachineView
-    troubles: Sequence[Trouble]
+    troubles: Sequence[MachineTrouble]
     due: datetime | None
 
 
@@ -46,31 +46,31 @@ class FleetGauges:
     _namespaces: set[str] = attrs.field(factory=set)
     _judged: dict[str, _Judged] = attrs.field(factory=dict)
 
-    def states(self) -> tuple[State, ...]:
+    def states(self) -> tuple[ScrapedGauge, ...]:
         """Return the gauges."""
         return (
-            State("machines_by_phase", "Number of machines, by phase.", ("phase",), self._by_phase),
-            State("machines_active", "Number of machines that are ready.",
+            ScrapedGauge("machines_by_phase", "Number of machines, by phase.", ("phase",), self._by_phase),
+            ScrapedGauge("machines_active", "Number of machines that are ready.",
                   (), lambda: [Sample((), len(self._having(_is_ready)))]),
-            State("machines_lent", "Number of machines that are ready. Only the leader reports it.",
+            ScrapedGauge("machines_lent", "Number of machines that are ready. Only the leader reports it.",
                   ("namespace",),
                   lambda: self._by_namespace(self._having(_is_ready)) if self.leading else ()),
-            State("machines_waiting_for_owner", "Number of closed Nodes that only their owners keep closed.",
+            ScrapedGauge("machines_waiting_for_owner", "Number of closed Nodes that only their owners keep closed.",
                   ("namespace",), lambda: self._by_namespace(self._having(_waits_for_owner))),
-            State("machines_not_joining", "Number of hosts that are wanted, and fail to join.",
+            ScrapedGauge("machines_not_joining", "Number of hosts that are wanted, and fail to join.",
                   ("namespace",), lambda: self._by_namespace(self._troubled_by(_fails_to_join))),
-            State("machines_drain_blocked", "Number of machines whose pods do not leave.",
+            ScrapedGauge("machines_drain_blocked", "Number of machines whose pods do not leave.",
                   ("namespace",), lambda: self._by_namespace(self._troubled_by(_is_blocked))),
-            State("machines_out_of_reach", "Number of lent hosts whose Node is out of reach.",
+            ScrapedGauge("machines_out_of_reach", "Number of lent hosts whose Node is out of reach.",
                   ("namespace",), lambda: self._by_namespace(self._having(_is_out_of_reach))),
-            State("machine_faults", "Number of machines with a condition that makes AsWanted False.",
+            ScrapedGauge("machine_faults", "Number of machines with a condition that makes AsWanted False.",
                   ("namespace", "condition", "reason"), self._faults),
-            State("machines_lent_too_long", "Number of hosts that should be back, and are not.",
+            ScrapedGauge("machines_lent_too_long", "Number of hosts that should be back, and are not.",
                   (), lambda: [Sample((), self._late())]),
-            State("machines_agent_not_ready",
+            ScrapedGauge("machines_agent_not_ready",
                   "Number of lent or waiting hosts whose node agent is missing, silent, or outdated.",
                   (), lambda: [Sample((), len(self._troubled_by(_lacks_agent)))]),
-            State("held_verdicts", "Number of machines whose provider cannot be read now.",
+            ScrapedGauge("held_verdicts", "Number of machines whose provider cannot be read now.",
                   (), lambda: [Sample((), sum(map(_is_held, self._machines.values())))]),
         )  # fmt: skip
 
@@ -112,7 +112,7 @@ class FleetGauges:
             (view.metadata.namespace, each.condition, each.reason)
             for view, troubles, _ in self._troubled()
             for each in troubles
-            if each.condition and each.severity >= Severity.FAULT and not _sleeps_closed(view, each)
+            if each.condition and each.severity >= ReasonSeverity.FAULT and not _sleeps_closed(view, each)
         )
         return [Sample(labels, count) for labels, count in counted.items()]
 
@@ -127,14 +127,16 @@ class FleetGauges:
 
 
 def _fails_to_join(machine: _Judged) -> bool:
-    if any(_sleeps_closed(machine.view, it) and it.severity >= Severity.FAULT for it in machine.troubles):
+    if any(
+        _sleeps_closed(machine.view, it) and it.severity >= ReasonSeverity.FAULT for it in machine.troubles
+    ):
         return True
     return is_joining(machine.view.status) and any(
-        it.severity >= Severity.FAULT or it.reason == reasons.JOIN_RETRIED for it in machine.troubles
+        it.severity >= ReasonSeverity.FAULT or it.reason == reasons.JOIN_RETRIED for it in machine.troubles
     )
 
 
-def _sleeps_closed(machine: MachineView, found: Trouble) -> bool:
+def _sleeps_closed(machine: MachineView, found: MachineTrouble) -> bool:
     """Whether a wanted Node sleeps. It counts only as not joining: a site can turn that one alert off."""
     closed = bool(machine.intent.node_name) and not is_lent(machine.status)
     return closed and found.reason == reasons.NODE_NOT_READY

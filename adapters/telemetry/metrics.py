@@ -15,7 +15,7 @@ from prometheus_client.registry import Collector
 from fivespot.adapters.telemetry import label_values
 from fivespot.adapters.telemetry.label_values import start_at_zero
 from fivespot.core.api.machine_status import SpotScheduleStatus
-from fivespot.core.decision.actions import Cause
+from fivespot.core.decision.actions import PodEndCause
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.status.metrics import DRAINED, TIMED_OUT, ReclaimTimes, Tally
 
@@ -40,7 +40,7 @@ class Sample:
 
 
 @attrs.frozen
-class State:
+class ScrapedGauge:
     """A gauge that is read at each scrape.
 
     Attributes:
@@ -57,7 +57,7 @@ class State:
 
 
 class _States(Collector):
-    def __init__(self, states: Iterable[State]) -> None:
+    def __init__(self, states: Iterable[ScrapedGauge]) -> None:
         self._states = tuple(states)
 
     def collect(self) -> Iterator[Metric]:
@@ -160,10 +160,10 @@ class Metrics:
             "events_dropped",
             "Events that were dropped: the queue was full, or they still waited 2 seconds after SIGTERM.",
         )
-        self._parts: dict[str, dict[str, State]] = {}
+        self._parts: dict[str, dict[str, ScrapedGauge]] = {}
         self._queues: dict[str, Callable[[], int]] = {}
         self.watch_state(
-            State("queue_depth", "Number of keys that wait for a worker.", ("queue",), self._depths),
+            ScrapedGauge("queue_depth", "Number of keys that wait for a worker.", ("queue",), self._depths),
         )
         self._expected: set[tuple[str, str]] = set()
         start_at_zero(self._requests, label_values.VERBS, label_values.CODES)
@@ -173,7 +173,7 @@ class Metrics:
         start_at_zero(self._drains, (DRAINED, TIMED_OUT))
         start_at_zero(self._emergency_drains, (DRAINED, TIMED_OUT))
         start_at_zero(self._evictions, (EVICTED, BLOCKED, FAILED))
-        start_at_zero(self._ended, (cause.value for cause in Cause))
+        start_at_zero(self._ended, (cause.value for cause in PodEndCause))
         start_at_zero(self._children, (CONNECTED, FAILED))
         start_at_zero(self._child_errors, label_values.KUBECONFIG_ERRORS)
         start_at_zero(self._queries, (ANSWERED, FAILED))
@@ -193,7 +193,7 @@ class Metrics:
         """Start the counters of a kind's watch streams."""
         start_at_zero(self._restarts, [kind], label_values.WATCH_ENDS)
 
-    def watch_state(self, *states: State) -> None:
+    def watch_state(self, *states: ScrapedGauge) -> None:
         """Add gauges that are read at each scrape."""
         self.registry.register(_States(states))
 
@@ -206,10 +206,10 @@ class Metrics:
         """Show when the calendars of a provider kind end. All kinds share one gauge."""
         text = "When the calendar of a schedule ends, in Unix seconds."
         self.watch_part(
-            kind, State("calendar_end_timestamp_seconds", text, ("kind", "namespace", "name"), ends)
+            kind, ScrapedGauge("calendar_end_timestamp_seconds", text, ("kind", "namespace", "name"), ends)
         )
 
-    def watch_part(self, part: str, state: State) -> None:
+    def watch_part(self, part: str, state: ScrapedGauge) -> None:
         """Add the samples of one part of the process to a gauge that several parts share."""
         parts = self._parts.setdefault(state.name, {})
         if not parts:
@@ -282,7 +282,7 @@ class Metrics:
         """Count a request to evict a pod: `evicted`, `blocked` by a PodDisruptionBudget, or `failed`."""
         self._evictions.labels(result).inc()
 
-    def pod_ended(self, cause: Cause) -> None:
+    def pod_ended(self, cause: PodEndCause) -> None:
         """Count a pod that was evicted or deleted."""
         self._ended.labels(cause.value).inc()
 

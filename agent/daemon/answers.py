@@ -19,7 +19,7 @@ from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.events import Event, HostRequested, KeepRequested, StatusAsked
 from fivespot.core.agent.owner import by_hand
 from fivespot.core.agent.owner.authors import Asker
-from fivespot.core.agent.owner.by_hand import Answer
+from fivespot.core.agent.owner.by_hand import CommandReply
 from fivespot.core.agent.owner.keeping import CANCELLED, why_not_until
 from fivespot.core.agent.owner.status import Loan
 from fivespot.core.agent.rules.keeps import own_end
@@ -61,13 +61,13 @@ class Answers:
         """Answer in a thread."""
         Thread(target=local_socket.serve, args=(server, self._encoded), name="owner", daemon=True).start()
 
-    def answer(self, question: bytes, caller: Caller) -> Answer:
+    def answer(self, question: bytes, caller: Caller) -> CommandReply:
         """Return the answer. What it confirms outlasts a restart of the agent."""
         answer = self._status() if question == STATUS else self._change(question, caller)
         self._daemon.flush()
         return answer
 
-    def _with_commands(self, answer: Answer, loan: Loan) -> Answer:
+    def _with_commands(self, answer: CommandReply, loan: Loan) -> CommandReply:
         """Add how to end the pods by hand, after all other lines: a script may read those by position."""
         if not loan.is_unanswered_too_long:
             return answer
@@ -75,20 +75,20 @@ class Answers:
         from fivespot.core.agent.owner.ending_pods import ending_lines  # noqa: PLC0415
 
         commands = ending_lines(kubelet.host_processes(self._procfs), kubelet.enabled_service())
-        return Answer(answer.ok, [*answer.lines, *commands])
+        return CommandReply(answer.ok, [*answer.lines, *commands])
 
     def _encoded(self, question: bytes, caller: Caller) -> bytes:
         return json.dumps(self.answer(question, caller)).encode()
 
-    def _status(self) -> Answer:
+    def _status(self) -> CommandReply:
         loan = self._loan_after(StatusAsked())
         lines = status_of(self._store.state, self._store.clocks(), loan)
-        return self._with_commands(Answer(ok=True, lines=lines), loan)
+        return self._with_commands(CommandReply(ok=True, lines=lines), loan)
 
-    def _change(self, question: bytes, caller: Caller) -> Answer:
+    def _change(self, question: bytes, caller: Caller) -> CommandReply:
         verb, _, seconds = question.partition(b" ")
         if question not in {REQUEST, CANCEL} and not (verb == KEEP and seconds.isdigit()):
-            return Answer(ok=False, lines=["The running agent does not know this command."])
+            return CommandReply(ok=False, lines=["The running agent does not know this command."])
         group = self._store.state.scans.config.request_group
         facts = Procfs().read(caller.pid)
         asker = Asker(caller.uid, is_privileged=caller.uid == 0 or caller.is_in(group))
@@ -99,20 +99,20 @@ class Answers:
             refused = f"--until is refused: {problem}."
         if refused:
             self._telemetry.log("warning", f"refused {_COMMANDS[verb]}: {refused}", uid=caller.uid)
-            return Answer(ok=False, lines=[refused])
+            return CommandReply(ok=False, lines=[refused])
         if question == REQUEST:
             loan = self._loan_after(HostRequested(caller.uid))
             return self._with_commands(by_hand.answer_to_request(loan), loan)
         return self._cancel(asker, group) if question == CANCEL else self._keep(until, asker, group)
 
-    def _cancel(self, asker: Asker, group: str) -> Answer:
+    def _cancel(self, asker: Asker, group: str) -> CommandReply:
         before = self._loan_after(StatusAsked())
         author, loan = self._request_keep(CANCELLED, asker)
         if author is not None:
             return by_hand.answer_to_overruled(author, group)
         return by_hand.answer_to_cancel(before, loan)
 
-    def _keep(self, until: datetime, asker: Asker, group: str) -> Answer:
+    def _keep(self, until: datetime, asker: Asker, group: str) -> CommandReply:
         was_kept = own_end(self._store.state, self._store.clocks()) is not None
         if was_kept and not asker.is_privileged:
             # An administrator may just have removed the other user's end from the Node.

@@ -18,7 +18,7 @@ class SentEvent(NamedTuple):
     state: AgentState
 
 
-class Store:
+class StateStore:
     """Runs the decision for each event. Nothing under its lock does I/O.
 
     Args:

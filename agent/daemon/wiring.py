@@ -26,7 +26,7 @@ from fivespot.agent.daemon.monitors.host import HostMonitor
 from fivespot.agent.daemon.monitors.memory import MemoryMonitor
 from fivespot.agent.daemon.monitors.sessions import SessionMonitor
 from fivespot.agent.daemon.monitors.watcher import Watcher
-from fivespot.agent.daemon.store import Store
+from fivespot.agent.daemon.store import StateStore
 from fivespot.agent.kube.client import NodeClient
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent import actions
@@ -89,7 +89,7 @@ class Daemon:
             waiting=around.files.read_matches(),
             keep=None if settings.dry_run else around.files.read_keep(),
         )
-        self.store = Store(first.state, self._enqueue, around.clocks)
+        self.store = StateStore(first.state, self._enqueue, around.clocks)
         send = self.store.send
         self._node = new_queue("node", functools.partial(call_node, client), send)
         self._sleep_lock = new_queue("sleep lock", LockHolder(around.supplies).perform, send)

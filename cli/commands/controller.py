@@ -146,7 +146,7 @@ def run(
     from fivespot.core.api.kinds import scheduled_machine  # noqa: PLC0415
     from fivespot.core.decision.policy import Policy  # noqa: PLC0415
     from fivespot.core.reconcile.caps import Caps, Stage  # noqa: PLC0415
-    from fivespot.core.tools.doctor.checks import Grade, kind_missing  # noqa: PLC0415
+    from fivespot.core.tools.doctor.checks import CheckLevel, kind_missing  # noqa: PLC0415
 
     # None until the controller has started once.
     last_seen: list[MachineView] | None = None
@@ -164,7 +164,7 @@ def run(
             )
         kind = await examine_kind(running.gateway, scheduled_machine(allowed), needed=True)
         # Without the CRD, the controller ends with a message of its own.
-        if kind.level is not Grade.OK and kind != kind_missing(scheduled_machine(allowed), needed=True):
+        if kind.level is not CheckLevel.OK and kind != kind_missing(scheduled_machine(allowed), needed=True):
             _LOG.warning("%s: %s; %s", kind.subject, kind.message, kind.fix)
         controller = MachineController(
             running.gateway,

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 
 @attrs.frozen
-class Change:
+class FleetChange:
     """The fleet before and after. `others` has the machines of the namespaces that are not compared.
 
     `nodes` has the plain Nodes of new machines; it is None if they were not read.
@@ -62,7 +62,7 @@ def _sound(fleet: Fleet) -> Fleet:
 
 
 @without_garbage_collection()
-def from_files(old_path: str, new_path: str, selection: Selection, allowed: AllowedGroups) -> Change:
+def from_files(old_path: str, new_path: str, selection: Selection, allowed: AllowedGroups) -> FleetChange:
     """Read both paths. An object that the new one lacks counts as deleted."""
     namespace = selection.namespace or DEFAULT_NAMESPACE
     old = _sound(Fleet.from_documents(_placed(_documents(old_path), namespace), allowed=allowed))
@@ -77,7 +77,7 @@ def from_files(old_path: str, new_path: str, selection: Selection, allowed: Allo
     # Both fleets live to the end. Searching them for garbage would take a tenth of the command's time.
     gc.freeze()
     click.get_current_context().call_on_close(gc.unfreeze)
-    return Change(old, new)
+    return FleetChange(old, new)
 
 
 async def from_cluster(
@@ -88,7 +88,7 @@ async def from_cluster(
     *,
     lease: tuple[str, str | None],
     flags: "ApplyFlags",
-) -> Change:
+) -> FleetChange:
     """Read the namespaces that the manifests have, so that the user needs no permission in others."""
     from fivespot.adapters.kube.client.apply_preview import preview_apply  # noqa: PLC0415 - not for two paths
     from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415
@@ -136,7 +136,7 @@ async def from_cluster(
         await follow_clock(gateway)
     guesses = tuple(_guesses(preview, old, new, allowed))
     new = new.with_pauses(obstacles.pauses).with_pauses(edited)
-    return Change(old.with_pauses(obstacles.pauses), new, obstacles, others, guesses, nodes)
+    return FleetChange(old.with_pauses(obstacles.pauses), new, obstacles, others, guesses, nodes)
 
 
 def _guesses(preview: "Preview", old: Fleet, new: Fleet, allowed: AllowedGroups) -> Iterator[str]:

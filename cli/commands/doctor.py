@@ -15,7 +15,7 @@ from fivespot.cli.terminal import fold_lines, progress
 from fivespot.cli.views.words import finding_as_json, mark_of
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.text import counted
-from fivespot.core.tools.doctor.checks import Diagnosis, Grade
+from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.doctor.examination import Section
@@ -109,7 +109,7 @@ def command(
         echo_json([{"section": it.title, **finding_as_json(each)} for it in found for each in it.findings])
     else:
         click.echo(_summary(findings))
-    if any(finding.level is Grade.FAILED for finding in findings):
+    if any(finding.level is CheckLevel.FAILED for finding in findings):
         raise click.exceptions.Exit(1)
 
 
@@ -121,9 +121,9 @@ def _lines(section: "Section") -> Iterator[str]:
             yield f"        fix: {finding.fix}"
 
 
-def _summary(findings: list[Diagnosis]) -> str:
-    wrong = sum(finding.level is Grade.FAILED for finding in findings)
-    doubtful = sum(finding.level is Grade.WARNING for finding in findings)
+def _summary(findings: list[CheckResult]) -> str:
+    wrong = sum(finding.level is CheckLevel.FAILED for finding in findings)
+    doubtful = sum(finding.level is CheckLevel.WARNING for finding in findings)
     if not wrong and not doubtful:
         return f"{counted(len(findings), 'check')}, nothing to do"
     return f"{counted(len(findings), 'check')}: {wrong} failed, {counted(doubtful, 'warning')}"

@@ -6,12 +6,12 @@ from typing import Final
 
 import attrs
 
-from fivespot.adapters.apiserver.store import Revision, Store
+from fivespot.adapters.apiserver.store import ObjectStore, Revision
 from fivespot.core.api.kinds import SCHEDULED_MACHINE
 from fivespot.core.api.machine_status import reason_of
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.tools.remarks import Remark, remark_on
+from fivespot.core.tools.remarks import MachineMessage, remark_on
 
 MACHINES: Final = f"{SCHEDULED_MACHINE.plural}.{SCHEDULED_MACHINE.group}"
 
@@ -24,7 +24,7 @@ class PhaseChange:
     machine: str
     phase: Phase
     reason: str
-    remark: Remark
+    remark: MachineMessage
 
 
 @attrs.define
@@ -35,7 +35,7 @@ class Phases:
     _report: Callable[[PhaseChange], None]
     seen: dict[str, list[tuple[datetime, Phase]]] = attrs.field(factory=dict)
 
-    def follow(self, store: Store) -> None:
+    def follow(self, store: ObjectStore) -> None:
         """Record every future change in a store."""
         store.listen(self._changed)
 

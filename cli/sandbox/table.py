@@ -12,7 +12,7 @@ from rich.table import Table
 from rich.text import Text
 
 from fivespot.adapters.apiserver.errors import Object
-from fivespot.adapters.apiserver.store import Store
+from fivespot.adapters.apiserver.store import ObjectStore
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.cli.output import span
 from fivespot.cli.sandbox.phases import MACHINES
@@ -69,7 +69,7 @@ class View:
         speed: how much faster than real time the clock runs; 0 while it is paused.
     """
 
-    store: Store
+    store: ObjectStore
     kubeconfig: Path
     speed: float
     timezones: Mapping[str, str]

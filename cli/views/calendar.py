@@ -12,7 +12,7 @@ from fivespot.cli.views.symbols import SYMBOLS, legend
 from fivespot.cli.views.words import amount, day_name, moment, name_ranges
 from fivespot.core.text import counted
 from fivespot.core.tools.simulation.results import Run
-from fivespot.core.tools.views.half_hours import Cell, Row, rows
+from fivespot.core.tools.views.half_hours import Cell, DayRow, rows
 from fivespot.core.tools.views.timelines import Timeline, machine_hours, main_zone, timelines
 
 _RULER: Final = " " * 12 + "".join(f"{hour:02}    " for hour in range(0, 24, 3)) + "    lent"
@@ -56,7 +56,7 @@ def _heading(group: Timeline, timezone: str) -> Text:
     )
 
 
-def _line(row: Row) -> Text:
+def _line(row: DayRow) -> Text:
     line = Text(f"{day_name(row.day.date)}  ")
     for cell, alike in groupby(row.cells):
         symbol, style = SYMBOLS[cell]

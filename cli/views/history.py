@@ -17,7 +17,7 @@ from fivespot.core.text import counted
 from fivespot.core.tools.history import USES, MachineHistory, fault_reasons, flat, worst_first
 from fivespot.core.tools.views.history_report import (
     HistoryReport,
-    Result,
+    WindowOutcome,
     causes_of,
     fault_in_words,
     result_of,
@@ -26,8 +26,8 @@ from fivespot.core.tools.views.history_report import (
 
 NOT_USED: Final = "Lent means that a Node could take pods, and not that any ran."
 GAP: Final = "no controller or provider; windows may be missing"
-_MARKS: Final = dict(zip(Result, "█▄·!?", strict=True))
-_ASCII_MARKS: Final = dict(zip(Result, "#+.!?", strict=True))
+_MARKS: Final = dict(zip(WindowOutcome, "█▄·!?", strict=True))
+_ASCII_MARKS: Final = dict(zip(WindowOutcome, "#+.!?", strict=True))
 _SHOWN_USES: Final = USES[:-1]
 _ON_A_SCREEN: Final = 40
 """Rows that a terminal gets, so that the worst hosts do not scroll out of sight."""
@@ -74,7 +74,9 @@ def fleet_table(report: HistoryReport) -> Iterator[str]:
     yield NOT_USED
 
 
-def _fleet_row(history: MachineHistory, report: HistoryReport, marks: Mapping[Result, str]) -> list[str]:
+def _fleet_row(
+    history: MachineHistory, report: HistoryReport, marks: Mapping[WindowOutcome, str]
+) -> list[str]:
     periods = (history.last_window, history.month(report.month))
     return [
         history.machine,

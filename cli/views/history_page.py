@@ -11,7 +11,7 @@ from fivespot.core.decision.record.sums import WINDOWS
 from fivespot.core.tools.history import is_lost, longest_faults, worst_first
 from fivespot.core.tools.views.history_report import (
     HistoryReport,
-    Result,
+    WindowOutcome,
     fault_in_words,
     result_of,
     why_not_lent,
@@ -46,7 +46,7 @@ def page_of_history(report: HistoryReport) -> str:
         faults=[(fault_in_words(it.reason), it.seconds) for it in longest_faults(sums)],
         first_hosts=hosts[:_OPEN_ROWS],
         other_hosts=hosts[_OPEN_ROWS:],
-        results=[*Result],
+        results=[*WindowOutcome],
         windows=WINDOWS,
         gap=GAP,
         not_used=NOT_USED,

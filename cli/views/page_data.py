@@ -10,7 +10,7 @@ from fivespot.core.tools.explanation import Explanation
 from fivespot.core.tools.views.activity import Activity, activity_of
 from fivespot.core.tools.views.days import local_days, offsets
 from fivespot.core.tools.views.overview import Overview
-from fivespot.core.tools.views.timelines import Period, Timeline
+from fivespot.core.tools.views.timelines import ActivitySpan, Timeline
 
 
 def style_of(activity: Activity) -> str:
@@ -73,7 +73,7 @@ class PageData:
             "unanswered": [(self.seconds(start), self.seconds(end)) for start, end in group.unanswered],
         }
 
-    def _period(self, period: Period, cause: int) -> int:
+    def _period(self, period: ActivitySpan, cause: int) -> int:
         length = self.seconds(period.end) - self.seconds(period.start)
         return self._share((length, style_of(period.activity), cause))
 

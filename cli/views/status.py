@@ -14,7 +14,7 @@ from fivespot.cli.views.symbols import legend
 from fivespot.cli.views.words import amount, finding_as_json, if_away, mark_of, moment, name_ranges
 from fivespot.core.instant import format_instant
 from fivespot.core.text import counted, one_line
-from fivespot.core.tools.doctor.checks import Diagnosis
+from fivespot.core.tools.doctor.checks import CheckResult
 from fivespot.core.tools.views.activity import Activity
 from fivespot.core.tools.views.overview import FORECAST, Overview
 from fivespot.core.tools.views.timelines import machine_hours, main_zone
@@ -56,7 +56,7 @@ def _attention(overview: Overview, width: int) -> Iterator[Text]:
 
 
 def _findings(
-    findings: Sequence[Diagnosis], width: int, mark: tuple[str, str] | None = None
+    findings: Sequence[CheckResult], width: int, mark: tuple[str, str] | None = None
 ) -> Iterator[Text]:
     for finding in findings:
         message = one_line(f"{finding.subject}: {finding.message}")

@@ -6,7 +6,7 @@ from typing import Final, assert_never
 
 from fivespot.cli.output import echo_remarks
 from fivespot.core.text import one_line
-from fivespot.core.tools.doctor.checks import Diagnosis, Grade
+from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult
 from fivespot.core.tools.outages import Outages
 from fivespot.core.zones import zone
 
@@ -53,7 +53,7 @@ def name_ranges(names: Collection[str], limit: int = 3) -> str:
     return ", ".join(text for text, _ in parts[:limit]) + (f" and {more:,} more" if more else "")
 
 
-def finding_as_json(finding: Diagnosis) -> dict[str, object]:
+def finding_as_json(finding: CheckResult) -> dict[str, object]:
     """Return one finding for scripts."""
     return {
         "level": finding.level.value,
@@ -64,7 +64,7 @@ def finding_as_json(finding: Diagnosis) -> dict[str, object]:
     }
 
 
-def warn_unchecked(findings: Iterable[Diagnosis]) -> None:
+def warn_unchecked(findings: Iterable[CheckResult]) -> None:
     """Print a warning on standard error for each check that could not be made."""
     echo_remarks(warnings=(f"{each.subject}: {one_line(each.message)}" for each in findings))
 
@@ -87,14 +87,14 @@ def _split(name: str) -> tuple[str, str]:
     return stem, name[len(stem) :]
 
 
-def mark_of(grade: Grade) -> tuple[str, str]:
+def mark_of(grade: CheckLevel) -> tuple[str, str]:
     """Return the four letters before a finding, and their colour."""
     match grade:
-        case Grade.OK:
+        case CheckLevel.OK:
             return "ok  ", ""
-        case Grade.WARNING:
+        case CheckLevel.WARNING:
             return "warn", "yellow"
-        case Grade.FAILED:
+        case CheckLevel.FAILED:
             return "FAIL", "bold red"
         case _:
             assert_never(grade)

@@ -32,11 +32,11 @@ from fivespot.core.agent.state import (
     Requests,
     Scans,
     Settings,
-    Step,
+    StepResult,
     Watch,
 )
 
-_HANDLERS: Final[Mapping[type, tuple[Callable[[AgentState, Any, Clocks], Step], ...]]] = {
+_HANDLERS: Final[Mapping[type, tuple[Callable[[AgentState, Any, Clocks], StepResult], ...]]] = {
     events.Tick: (),
     events.HostChecked: (
         watch.on_host_checked,
@@ -84,7 +84,7 @@ def start(
     listed: AgentConfig | str,
     waiting: tuple[Match, ...] = (),
     keep: Keep | None = None,
-) -> Step:
+) -> StepResult:
     """Return the state of an agent that starts. Its work begins with the first event.
 
     Args:
@@ -111,10 +111,10 @@ def start(
         scans=first_scans,
         watch=Watch(progress_at=clocks.awake),
     )
-    return Step(state, tuple(actions))
+    return StepResult(state, tuple(actions))
 
 
-def step(state: AgentState, event: events.Event, clocks: Clocks) -> Step:
+def step(state: AgentState, event: events.Event, clocks: Clocks) -> StepResult:
     """Return the state after an event, and the actions to perform. Each call must get its one result."""
     before = state
     actions: list[Action] = []
@@ -124,7 +124,7 @@ def step(state: AgentState, event: events.Event, clocks: Clocks) -> Step:
     for plan in _PLANS:
         state, more = plan(state, clocks)
         actions += more
-    return Step(state, (*actions, *_file_writes(before, state)))
+    return StepResult(state, (*actions, *_file_writes(before, state)))
 
 
 def _file_writes(before: AgentState, after: AgentState) -> Iterator[Action]:

@@ -174,7 +174,7 @@ class NodeMissing:
     not_joined: str = ""
 
 
-class Failure(Enum):
+class CallFailure(Enum):
     """Why a call has failed."""
 
     CONFLICT = auto()
@@ -190,7 +190,7 @@ class CallFailed:
     """The call has failed."""
 
     name: str
-    failure: Failure
+    failure: CallFailure
     message: str
 
 

@@ -15,7 +15,7 @@ from fivespot.core.protocol import keys
 from fivespot.core.protocol.heartbeat import Heartbeat
 from fivespot.core.protocol.marks import is_closed, is_labelled, is_managed
 from fivespot.core.protocol.pods import ClosedPods
-from fivespot.core.protocol.request import Cause, cause_in, read_request
+from fivespot.core.protocol.request import RequestCause, cause_in, read_request
 
 _SAME_TIME: Final = timedelta(seconds=5)
 """The API server's time has whole seconds, and its answer takes time. A smaller difference may be none."""
@@ -80,7 +80,7 @@ class NodeState:
     lent_for: float | None = None
     config: str = ""
     requested_at: datetime | None = None
-    hold: Cause | None = None
+    hold: RequestCause | None = None
     pods: ClosedPods | None = None
     managed: bool = True
     claimed: bool = False
@@ -177,10 +177,10 @@ def node_state(
     )
 
 
-def _cause_of_hold(copy: str) -> Cause:
+def _cause_of_hold(copy: str) -> RequestCause:
     with suppress(ValueError, LookupError, TypeError):
         return cause_in(str(json.loads(copy)["reason"]))
-    return Cause.BY_HAND
+    return RequestCause.BY_HAND
 
 
 def _seconds_since(instant: datetime | None, now: datetime | None) -> float | None:

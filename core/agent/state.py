@@ -15,7 +15,7 @@ from fivespot.core.agent.events import Desktop
 from fivespot.core.agent.node import HostIdentity, NodeState
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.keeping import Keep
-from fivespot.core.agent.owner.load import Usage
+from fivespot.core.agent.owner.load import ProcessorUsage
 from fivespot.core.agent.owner.power import Lid
 from fivespot.core.agent.owner.presence import Presence
 from fivespot.core.agent.owner.sleep import Sleep
@@ -201,7 +201,7 @@ class Watch:
 
     presence: Presence = Presence()
     desktop: Desktop = Desktop()
-    usage: Usage = attrs.Factory(Usage)
+    usage: ProcessorUsage = attrs.Factory(ProcessorUsage)
     load_problem: str | None = None
     unread_arguments: str = ""
     progress_at: float = 0.0
@@ -354,15 +354,15 @@ class AgentState:
         return node is not None and not node.requested and not node.is_idle
 
 
-class Step(NamedTuple):
+class StepResult(NamedTuple):
     """The next state, and what the agent has to do."""
 
     state: AgentState
     actions: tuple[Action, ...] = ()
 
-    def after(self, *earlier: Action) -> "Step":
+    def after(self, *earlier: Action) -> "StepResult":
         """Return this step with other actions before its own."""
-        return Step(self.state, (*earlier, *self.actions))
+        return StepResult(self.state, (*earlier, *self.actions))
 
 
 def with_urgent_sync(state: AgentState) -> AgentState:

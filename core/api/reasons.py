@@ -10,7 +10,7 @@ from typing import Any, Final
 import attrs
 
 
-class Severity(IntEnum):
+class ReasonSeverity(IntEnum):
     """How much a reason needs a person. Each severity also has the effects of those before it."""
 
     ROUTINE = 0
@@ -32,17 +32,17 @@ class Reason:
         on: by type of condition, a lower severity that the reason has there.
     """
 
-    severity: Severity
+    severity: ReasonSeverity
     meaning: str
     remedy: str = ""
     event: str = ""
-    on: Mapping[str, Severity] = attrs.field(factory=dict)
+    on: Mapping[str, ReasonSeverity] = attrs.field(factory=dict)
 
 
 CONDITION_TYPES: Final[dict[str, str]] = {}
 PROVIDER_REASONS: Final[dict[str, str]] = {}
 REASONS: Final[dict[str, Reason]] = {}
-_UNKNOWN: Final = Reason(Severity.WARNING, "a reason of another release", "use `5spot` of that release")
+_UNKNOWN: Final = Reason(ReasonSeverity.WARNING, "a reason of another release", "use `5spot` of that release")
 
 
 def row_of(reason: str) -> Reason:
@@ -53,7 +53,7 @@ def row_of(reason: str) -> Reason:
 def event_type(reason: str) -> str:
     """Return Normal or Warning."""
     row = row_of(reason)
-    return row.event or ("Normal" if row.severity is Severity.ROUTINE else "Warning")
+    return row.event or ("Normal" if row.severity is ReasonSeverity.ROUTINE else "Warning")
 
 
 def _type(name: str, meaning: str) -> str:
@@ -71,7 +71,7 @@ def _reason(name: str, *row: Any, **exceptions: Any) -> str:
     return name
 
 
-_ROUTINE, _WARNING, _FAULT, _FAILURE = Severity
+_ROUTINE, _WARNING, _FAULT, _FAILURE = ReasonSeverity
 
 # fmt: off
 # Types of conditions

@@ -135,7 +135,7 @@ class DateOverride:
 
 
 @attrs.frozen(kw_only=True)
-class Session:
+class TradingSession:
     """Hours of a trading day."""
 
     days_of_week: tuple[str, ...] = prop("Days of the week, such as mon-fri.", bounds=DAYS)
@@ -230,7 +230,7 @@ class TimeBasedSpec(_DatedSpec):
 class CapitalMarketsSpec(_DatedSpec):
     """Active while a market is open."""
 
-    sessions: tuple[Session, ...] | None = prop(
+    sessions: tuple[TradingSession, ...] | None = prop(
         "Trading hours. The schedule is active in any of them.",
         default=None,
         bounds=_at_most(MAX_ENTRIES),

@@ -224,7 +224,7 @@ class LabelNode:
         return {AGENT_CONFIG: self.config}
 
 
-class Cause(TextEnum):
+class PodEndCause(TextEnum):
     """Why a pod is ended. The values are those of the counter's label."""
 
     SCHEDULE = "schedule"
@@ -243,7 +243,7 @@ class Cause(TextEnum):
 class Disruption:
     """What the author of a pod learns about its end. `about` is the pod's controller, else the pod."""
 
-    cause: Cause
+    cause: PodEndCause
     message: str
     about: ObjectReference
 

@@ -1,7 +1,7 @@
 """The phase machine. docs/concepts.md has it as a diagram.
 
 A phase only reports. Each reconcile derives it from two things, and chooses no action by it: the `Goal` of
-the machine, and the `Presence` of its objects. So a machine cannot get stuck in a phase. `_PHASES` is the
+the machine, and the `Existence` of its objects. So a machine cannot get stuck in a phase. `_PHASES` is the
 whole rule, but for two cases in `phase_of`.
 """
 
@@ -41,7 +41,7 @@ class Goal(Enum):
     WANTED = auto()
 
 
-class Presence(Enum):
+class Existence(Enum):
     """What exists of a machine. `up/` finds the first three, `down/` the last two."""
 
     JOINING = auto()
@@ -56,27 +56,27 @@ class Presence(Enum):
     """None of them."""
 
 
-_PHASES: Final[Mapping[Goal, Mapping[Presence, Phase]]] = {
+_PHASES: Final[Mapping[Goal, Mapping[Existence, Phase]]] = {
     Goal.WANTED: {
-        Presence.JOINING: Phase.PENDING,
-        Presence.JOINED: Phase.ACTIVE,
-        Presence.FAILING: Phase.ERROR,
+        Existence.JOINING: Phase.PENDING,
+        Existence.JOINED: Phase.ACTIVE,
+        Existence.FAILING: Phase.ERROR,
     },
-    Goal.UNSCHEDULED: {Presence.LEAVING: Phase.SHUTTING_DOWN, Presence.GONE: Phase.INACTIVE},
-    Goal.DISABLED: {Presence.LEAVING: Phase.SHUTTING_DOWN, Presence.GONE: Phase.DISABLED},
-    Goal.RECLAIMED: {Presence.LEAVING: Phase.EMERGENCY_REMOVE, Presence.GONE: Phase.DISABLED},
-    Goal.KILLED: {Presence.LEAVING: Phase.SHUTTING_DOWN, Presence.GONE: Phase.TERMINATED},
+    Goal.UNSCHEDULED: {Existence.LEAVING: Phase.SHUTTING_DOWN, Existence.GONE: Phase.INACTIVE},
+    Goal.DISABLED: {Existence.LEAVING: Phase.SHUTTING_DOWN, Existence.GONE: Phase.DISABLED},
+    Goal.RECLAIMED: {Existence.LEAVING: Phase.EMERGENCY_REMOVE, Existence.GONE: Phase.DISABLED},
+    Goal.KILLED: {Existence.LEAVING: Phase.SHUTTING_DOWN, Existence.GONE: Phase.TERMINATED},
 }
 
 
-def phase_of(goal: Goal, state: Presence | None, stored: str | None) -> str | None:
+def phase_of(goal: Goal, state: Existence | None, stored: str | None) -> str | None:
     """Return the new `status.phase`.
 
     It stays as stored if the state is not known. With any goal, a step that keeps failing gives FAILING.
     """
     if state is None:
         return stored
-    return (Phase.ERROR if state is Presence.FAILING else _PHASES[goal][state]).value
+    return (Phase.ERROR if state is Existence.FAILING else _PHASES[goal][state]).value
 
 
 def may_follow(before: Phase | None, after: Phase) -> bool:

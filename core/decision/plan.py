@@ -16,7 +16,7 @@ from fivespot.core.api.machine_status import (
     Taint,
 )
 from fivespot.core.decision.actions import Action, Event, Group, Part
-from fivespot.core.decision.phase import Presence
+from fivespot.core.decision.phase import Existence
 
 
 class ConditionState(NamedTuple):
@@ -88,7 +88,7 @@ class Plan:
         confirm: parts to read live before the next decision. With any, the rest of the plan is ignored.
     """
 
-    state: Presence | None
+    state: Existence | None
     reason: str
     message: str
     remedy: str = ""

@@ -24,7 +24,7 @@ _END: Final = "end="
 _HOST_STOPS: Final = "host-stops"
 
 
-class Answer(Enum):
+class OwnerReport(Enum):
     """What an agent that is asked says about its owner. Without an answer, the owner may be there."""
 
     AWAY = "owner-away"
@@ -48,7 +48,7 @@ class Heartbeat:
     fulfilled: frozenset[Duty] = frozenset()
     failed: frozenset[Duty] = frozenset()
     owner_first: bool = False
-    answer: Answer | None = None
+    answer: OwnerReport | None = None
     memory_short: bool = False
     pods_to_end: frozenset[str] = frozenset()
     host_stops: bool = False
@@ -70,7 +70,7 @@ class Heartbeat:
     @property
     def is_away(self) -> bool:
         """Whether the owner has been away for `spec.reclaim.awayFor`."""
-        return self.answer is Answer.AWAY
+        return self.answer is OwnerReport.AWAY
 
     def confirms(self, duty: Duty) -> bool | None:
         """Return whether the agent fulfils a duty; None if it ignores it."""
@@ -106,7 +106,7 @@ NO_WORDS: Final = Heartbeat()
 
 
 @functools.cache
-def of_duty(duty: Duty, *, works: bool = True, answer: Answer | None = None) -> Heartbeat:
+def of_duty(duty: Duty, *, works: bool = True, answer: OwnerReport | None = None) -> Heartbeat:
     """Return the part of a heartbeat that reports one duty."""
     one: frozenset[Duty] = frozenset({duty})
     return Heartbeat(fulfilled=one, answer=answer) if works else Heartbeat(failed=one)
@@ -119,7 +119,7 @@ def of_words(words: Collection[str], digest: str = "") -> Heartbeat:
         fulfilled=frozenset([duty for duty in _DUTIES if duty.word in words]),
         failed=frozenset([duty for duty in _DUTIES if f"no-{duty.word}" in words]),
         owner_first=_OWNER_FIRST in words,
-        answer=next((it for it in Answer if it.value in words), None),
+        answer=next((it for it in OwnerReport if it.value in words), None),
         memory_short=_MEMORY_SHORT in words,
         host_stops=_HOST_STOPS in words,
         pods_to_end=frozenset([word.removeprefix(_END) for word in words if word.startswith(_END)]),

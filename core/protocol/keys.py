@@ -33,7 +33,7 @@ class Marked(Protocol):
     def annotations(self) -> Mapping[str, str]: ...  # noqa: D102
 
 
-class Place(Enum):
+class KeyLocation(Enum):
     """Where a key is on the Node."""
 
     LABEL = "label"
@@ -69,7 +69,7 @@ class Key(Generic[T]):
     """
 
     name: str
-    place: Place
+    place: KeyLocation
     writer: Writer
     read: Callable[[str], T | None]
     removed_by: Collection[NodeStep]
@@ -77,7 +77,7 @@ class Key(Generic[T]):
 
     def on(self, node: Marked) -> T | None:
         """Return the value of this label or annotation; None if it is missing or malformed."""
-        text = (node.labels if self.place is Place.LABEL else node.annotations).get(self.name)
+        text = (node.labels if self.place is KeyLocation.LABEL else node.annotations).get(self.name)
         return None if text is None else self.read(text)
 
 
@@ -95,7 +95,7 @@ def _duration(text: str) -> Duration | None:
         return None
 
 
-_LABEL, _ANNOTATION, _TAINT = Place
+_LABEL, _ANNOTATION, _TAINT = KeyLocation
 _AGENT, _REQUESTER, _CONTROLLER, _ADMINISTRATOR = Writer
 _NONE: Final = frozenset[NodeStep]()
 _LEND, _RETURN, _LEAVE = ({step} for step in (NodeStep.LEND, NodeStep.RETURN, NodeStep.LEAVE))
@@ -169,6 +169,6 @@ TABLE: Final[tuple[Key[Any], ...]] = (
 # fmt: on
 
 
-def removed_by(step: NodeStep, place: Place) -> dict[str, None]:
+def removed_by(step: NodeStep, place: KeyLocation) -> dict[str, None]:
     """Return the keys that a step removes, in the form of a merge patch."""
     return dict.fromkeys(key.name for key in TABLE if key.place is place and step in key.removed_by)

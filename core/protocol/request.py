@@ -1,7 +1,7 @@
 """A request for the host: three annotations of its Node.
 
 The reason has two parts, as in `process-match: java`. The first one names the cause, and only this module
-reads or writes it. Rules use the `Cause`.
+reads or writes it. Rules use the `RequestCause`.
 """
 
 from collections.abc import Mapping
@@ -23,7 +23,7 @@ _PROGRAM: Final = "process-match"
 _OF_PRESENCE: Final = frozenset({_PROGRAM, *(trigger.reason for trigger in TRIGGERS)})
 
 
-class Cause(Enum):
+class RequestCause(Enum):
     """Why the host was requested."""
 
     PRESENCE = auto()
@@ -34,12 +34,12 @@ class Cause(Enum):
     """An operator, or the owner without an end. A reason of a later release counts as this, too."""
 
 
-def cause_in(reason: str | None) -> Cause:
+def cause_in(reason: str | None) -> RequestCause:
     """Return the cause that a reason names."""
     name, colon, _ = (reason or "").partition(": ")
     if (colon and name in _OF_PRESENCE) or reason == PRESENCE_REASON:
-        return Cause.PRESENCE
-    return Cause.KEEPING if reason == KEEP_REASON else Cause.BY_HAND
+        return RequestCause.PRESENCE
+    return RequestCause.KEEPING if reason == KEEP_REASON else RequestCause.BY_HAND
 
 
 def reason_of_program(pattern: str) -> str:
@@ -54,7 +54,7 @@ def reason_of_trigger(trigger: Trigger, event: str) -> str:
 
 def reason_by_hand(text: str) -> str:
     """Return the reason for an operator's text. Whatever the text is, its cause is `BY_HAND`."""
-    return text if cause_in(_tidy(text)) is Cause.BY_HAND else f"by hand: {text}"
+    return text if cause_in(_tidy(text)) is RequestCause.BY_HAND else f"by hand: {text}"
 
 
 @attrs.frozen(kw_only=True)

@@ -14,7 +14,7 @@ from fivespot.core.decision.record.stretches import stretches_since
 from fivespot.core.decision.record.sums import is_sound, month_of, state_of, with_stretches
 from fivespot.core.instant import format_instant, require_aware
 from fivespot.core.text import listed, natural_order
-from fivespot.core.tools.doctor.checks import Diagnosis, Grade
+from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.remarks import grouped
 from fivespot.core.values import short_repr
@@ -139,7 +139,7 @@ def worst_first(found: Iterable[MachineHistory]) -> list[MachineHistory]:
     return sorted(found, key=badness, reverse=True)
 
 
-def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[Diagnosis]:
+def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[CheckResult]:
     """Yield a finding for each fault to which hosts have lost their last window.
 
     During a window, the conditions name the present fault instead.
@@ -155,7 +155,9 @@ def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[Dia
         keys, row = tuple(key for _, key in found), reasons.row_of(reason)
         whose = "its" if len(keys) == 1 else "their"
         message = f"{listed(keys)} lost {whose} last window to {reason}: {row.meaning}"
-        yield Diagnosis(Grade.WARNING, "Last window", message, "for the hours, run: 5spot history -A", keys)
+        yield CheckResult(
+            CheckLevel.WARNING, "Last window", message, "for the hours, run: 5spot history -A", keys
+        )
 
 
 def past_warnings(fleet: Fleet, at: datetime, now: datetime) -> list[str]:

@@ -39,7 +39,7 @@ from fivespot.core.names import (
     OVERRIDE,
     group_of,
 )
-from fivespot.core.protocol.keys import NodeStep, Place, removed_by
+from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 
 _OUTLASTING: Final = (reasons.PODS_WAIT_FOR_HOST, reasons.PODS_SPARED, reasons.NODE_OUT_OF_SERVICE)
 """What the controller cannot end on a plain Node before it lets the machine go."""
@@ -181,7 +181,9 @@ def left_on_nodes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
         cluster = f"{machine['metadata']['namespace']}/{text_of(part(machine, 'spec'), 'clusterName')}"
         taints = {text_of(it, "key") for it in entries(status, "appliedNodeTaints")}
         steps = [
-            f"taint node NODES {key}-" for key in removed_by(NodeStep.LEAVE, Place.TAINT) if key in taints
+            f"taint node NODES {key}-"
+            for key in removed_by(NodeStep.LEAVE, KeyLocation.TAINT)
+            if key in taints
         ]
         steps += ["uncordon NODES"] if part(status, "shutdown").get("cordoned") else []
         if node := text_of(part(status, "nodeRef"), "name"):

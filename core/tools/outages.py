@@ -22,14 +22,14 @@ from fivespot.core.instant import format_instant
 from fivespot.core.names import PROVIDER_LEASE
 from fivespot.core.protocol.request import Request
 from fivespot.core.provider.kinds import BY_KIND, PROVIDER_KINDS
-from fivespot.core.tools.doctor.checks import Diagnosis, Grade, warning
+from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, warning
 
 BY_HAND: Final = "to give a host back by hand, see docs/runbook.md#fivespotlenthostoutofreach"
 _OLD_LEASE: Final = "if it runs with --no-leader-elect, delete this Lease"
 _OLD_PROVIDER_LEASE: Final = "if it runs with --no-leader-elect or another Lease, delete this one"
 
 
-class Cause(StrEnum):
+class OutageCause(StrEnum):
     """Why a machine does not follow its rules. The values are for JSON."""
 
     NO_LEADER = "NoLeader"
@@ -41,7 +41,7 @@ class Cause(StrEnum):
 class NodeOutage(NamedTuple):
     """Why the controller cannot act on a machine's Node. `why` is from the status."""
 
-    cause: Cause
+    cause: OutageCause
     why: str
     has_node: bool = True
     """False for a machine of Cluster API between two loans."""
@@ -49,7 +49,7 @@ class NodeOutage(NamedTuple):
     @property
     def warning(self) -> str:
         """A sentence whose subject is the machine."""
-        if self.cause is Cause.NODE_LEFT_ALONE:
+        if self.cause is OutageCause.NODE_LEFT_ALONE:
             fact = "has a Node that the controller may not touch"
         else:
             fact = "belongs to a cluster that the controller cannot reach"
@@ -66,11 +66,11 @@ class WaitingOwner(NamedTuple):
     request: Request
 
     @property
-    def finding(self) -> Diagnosis:
+    def finding(self) -> CheckResult:
         """The same for `status` and `doctor`."""
         since = f" since {format_instant(at)}" if (at := self.request.at) else ""
         text = f"{self.machine} is requested back{since}, without an answer: {self.request.reason}"
-        return Diagnosis(Grade.WARNING, "Owner waits", text, BY_HAND, (self.machine,))
+        return CheckResult(CheckLevel.WARNING, "Owner waits", text, BY_HAND, (self.machine,))
 
 
 @attrs.frozen(kw_only=True)
@@ -86,15 +86,15 @@ class Outages:
         unread_nodes: the clusters in which more owners may wait.
     """
 
-    no_leader: tuple[Diagnosis, ...] = ()
+    no_leader: tuple[CheckResult, ...] = ()
     led_until: datetime | None = None
-    no_provider: tuple[Diagnosis, ...] = ()
+    no_provider: tuple[CheckResult, ...] = ()
     waiting: tuple[WaitingOwner, ...] = ()
-    unchecked: tuple[Diagnosis, ...] = ()
-    unread_nodes: tuple[Diagnosis, ...] = ()
+    unchecked: tuple[CheckResult, ...] = ()
+    unread_nodes: tuple[CheckResult, ...] = ()
 
     @property
-    def findings(self) -> tuple[Diagnosis, ...]:
+    def findings(self) -> tuple[CheckResult, ...]:
         """The stopped processes, and the owners who wait."""
         return (*self.no_leader, *self.no_provider, *(each.finding for each in self.waiting))
 
@@ -112,11 +112,11 @@ class Outages:
             ),
         ]
 
-    def causes(self, machine: MachineView) -> list[Cause]:
+    def causes(self, machine: MachineView) -> list[OutageCause]:
         """Return all that keeps this machine from following its rules."""
-        causes = [Cause.NO_LEADER] if self.no_leader else []
+        causes = [OutageCause.NO_LEADER] if self.no_leader else []
         if any(machine.metadata.key in each.machines for each in self.no_provider):
-            causes.append(Cause.NO_PROVIDER)
+            causes.append(OutageCause.NO_PROVIDER)
         if outage := node_outage(machine):
             causes.append(outage.cause)
         return causes
@@ -141,12 +141,12 @@ def node_outage(machine: MachineView) -> NodeOutage | None:
     status = machine.status
     ready = condition(status.conditions, reasons.READY)
     if machine.intent.node_name and ready is not None and ready.reason in LEFT_ALONE:
-        return NodeOutage(Cause.NODE_LEFT_ALONE, ready.message)
+        return NodeOutage(OutageCause.NODE_LEFT_ALONE, ready.message)
     if (lost := unreachable(status.conditions)) is None:
         return None
     is_kept = reports_kept_connection(lost) if status.connection_kept is None else status.connection_kept
     has_node = bool(machine.intent.node_name) or is_lent(status)
-    return None if is_kept else NodeOutage(Cause.NODE_OUT_OF_REACH, lost.message, has_node)
+    return None if is_kept else NodeOutage(OutageCause.NODE_OUT_OF_REACH, lost.message, has_node)
 
 
 def why_pods_stay(machine: MachineView) -> str:
@@ -155,20 +155,20 @@ def why_pods_stay(machine: MachineView) -> str:
     A Node that was closed before it went out of reach probably has none.
     """
     outage = node_outage(machine)
-    if outage is None or not (outage.cause is Cause.NODE_LEFT_ALONE or is_lent(machine.status)):
+    if outage is None or not (outage.cause is OutageCause.NODE_LEFT_ALONE or is_lent(machine.status)):
         return ""
     return outage.why
 
 
-def missing_leader(leases: Sequence[Diagnosis]) -> tuple[Diagnosis, ...]:
+def missing_leader(leases: Sequence[CheckResult]) -> tuple[CheckResult, ...]:
     """Return the findings about the Leases of all namespaces, unless one of them has a leader."""
-    if any(each.level is Grade.OK for each in leases):
+    if any(each.level is CheckLevel.OK for each in leases):
         return ()
     effect = "without a leader, no machine joins or leaves"
     return tuple(warning(it.subject, f"{it.message}; {effect}", f"{it.fix}; {_OLD_LEASE}") for it in leases)
 
 
-def no_lease(name: str) -> Diagnosis:
+def no_lease(name: str) -> CheckResult:
     """Return that the leader is unknown. A controller without leader election has no Lease."""
     fix = (
         "none, if the controller runs with --no-leader-elect; else start it, "
@@ -184,14 +184,14 @@ def provider_of(machine: MachineView) -> str:
 
 
 def stopped_providers(
-    leases: Sequence[tuple[str, Diagnosis]], machines: Sequence[MachineView]
-) -> Iterator[Diagnosis]:
+    leases: Sequence[tuple[str, CheckResult]], machines: Sequence[MachineView]
+) -> Iterator[CheckResult]:
     """Yield a finding for each Lease of a provider that a machine needs, and that no other Lease replaces.
 
     `leases` has the name and the state of each Lease. A provider that never had one is not found here: its
     schedules have no answer, or it runs without an election.
     """
-    running = [name for name, state in leases if state.level is Grade.OK]
+    running = [name for name, state in leases if state.level is CheckLevel.OK]
     unserved = {it.name for it in PROVIDER_KINDS if not any(_covers(name, it.name) for name in running)}
     for name, state in leases:
         affected = {provider for provider in unserved if _covers(name, provider)}
@@ -200,8 +200,8 @@ def stopped_providers(
             affected.add(BY_KIND[COMPOSITE.name].name)
         if keys := tuple(each.metadata.key for each in machines if provider_of(each) in affected):
             message = f"{state.message}; without a provider, no window opens or closes"
-            yield Diagnosis(
-                Grade.WARNING, state.subject, message, f"{state.fix}; {_OLD_PROVIDER_LEASE}", keys
+            yield CheckResult(
+                CheckLevel.WARNING, state.subject, message, f"{state.fix}; {_OLD_PROVIDER_LEASE}", keys
             )
 
 

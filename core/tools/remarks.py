@@ -47,7 +47,7 @@ T = TypeVar("T")
 K = TypeVar("K", bound=Hashable)
 
 
-class Remark(NamedTuple):
+class MachineMessage(NamedTuple):
     """The `message` about one machine (`namespace/name`), and a `summary` of it without names."""
 
     machine: str
@@ -59,7 +59,7 @@ class Statement(NamedTuple):
     """A text that is true of the machine of each remark."""
 
     text: str
-    remarks: Sequence[Remark]
+    remarks: Sequence[MachineMessage]
 
     @property
     def machines(self) -> tuple[str, ...]:
@@ -80,17 +80,17 @@ def grouped(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
     return groups
 
 
-def statements(remarks: Sequence[Remark], reason: str) -> list[Statement]:
+def statements(remarks: Sequence[MachineMessage], reason: str) -> list[Statement]:
     """Return statements for the remarks about one reason, in their order. Each remark is in exactly one."""
     # The message of a trouble has details. The others add only names to their summary.
     has_details = (
-        reasons.row_of(reason).severity is not reasons.Severity.ROUTINE and reason not in _OF_RECLAIM
+        reasons.row_of(reason).severity is not reasons.ReasonSeverity.ROUTINE and reason not in _OF_RECLAIM
     )
     few = FEW if has_details else 1
     by_message = grouped(remarks, lambda each: each.message)
     alone = grouped((same[0] for same in by_message.values() if len(same) == 1), lambda each: each.summary)
 
-    def text(remark: Remark) -> str:
+    def text(remark: MachineMessage) -> str:
         is_summed_up = len(by_message[remark.message]) == 1 and len(alone[remark.summary]) > few
         return remark.summary if is_summed_up else remark.message
 
@@ -102,7 +102,7 @@ def meaning_of(reason: str) -> str:
     return _MEANINGS.get(reason) or reasons.row_of(reason).meaning
 
 
-def remark_on(machine: MachineView, reason: str, message: str) -> Remark:
+def remark_on(machine: MachineView, reason: str, message: str) -> MachineMessage:
     """Return a remark whose summary has the fields in which the causes of this reason differ."""
     status, intent, summary = machine.status, machine.intent, meaning_of(reason)
     if reason in _OF_RECLAIM and status.reclaim is not None and status.reclaim.reason:
@@ -113,4 +113,4 @@ def remark_on(machine: MachineView, reason: str, message: str) -> Remark:
         summary += f" (Cluster {intent.cluster_name})"
     elif reason in _OF_PROVIDER and intent.schedule is not None:
         summary += f" ({intent.schedule.label})"
-    return Remark(machine.metadata.key, message, summary)
+    return MachineMessage(machine.metadata.key, message, summary)

@@ -16,7 +16,7 @@ from fivespot.agent.daemon.effects.node import call_node
 from fivespot.agent.kube.access import find_access
 from fivespot.agent.kube.client import NodeClient, _node
 from fivespot.core.agent.actions import ReadNode
-from fivespot.core.agent.events import Failure
+from fivespot.core.agent.events import CallFailure
 from fivespot.core.agent.node import NodeState
 from fivespot.core.instant import format_instant
 from fivespot.core.names import AGENT_HEARTBEAT, KEPT_UNTIL
@@ -132,10 +132,10 @@ def test_each_status_becomes_its_kind_of_failure(tmp_path: Path) -> None:
     async def story(scene: Scene) -> None:
         with closing(NodeClient("desk-7", functools.partial(find_access, str(scene.kubeconfig)))) as client:
             for status, reason, failure in (
-                (409, "Conflict", Failure.CONFLICT),
-                (403, "Forbidden", Failure.REFUSED),
-                (422, "Invalid", Failure.REFUSED),
-                (500, "InternalError", Failure.OTHER),
+                (409, "Conflict", CallFailure.CONFLICT),
+                (403, "Forbidden", CallFailure.REFUSED),
+                (422, "Invalid", CallFailure.REFUSED),
+                (500, "InternalError", CallFailure.OTHER),
             ):
                 scene.api.faults.add(Answer(status, reason))
                 assert (await asyncio.to_thread(call_node, client, ReadNode())).failure is failure

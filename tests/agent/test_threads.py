@@ -16,7 +16,7 @@ from fivespot.agent.daemon.answers import open_socket
 from fivespot.agent.daemon.effects.action_queue import ActionQueue
 from fivespot.agent.daemon.effects.process import log_or_exit
 from fivespot.agent.daemon.monitors.clock import send_ticks
-from fivespot.agent.daemon.store import Store
+from fivespot.agent.daemon.store import StateStore
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.actions import Log, ReadNode, ScheduleTick, SetProblem
 from fivespot.core.agent.events import NodeRead, StatusAsked, Tick
@@ -54,7 +54,7 @@ def test_tick_comes_at_the_scheduled_time(tmp_path: Path) -> None:
     agent.reads(CLOSED)
     agent.clock.advance(5)
     with suppress(InterruptedError):
-        send_ticks(Store(agent.state, enqueue, agent.clock), SimpleNamespace(get=next_time))
+        send_ticks(StateStore(agent.state, enqueue, agent.clock), SimpleNamespace(get=next_time))
     assert agent.clock.uptime == pytest.approx(agent.state.sync.tick_at)
 
 
@@ -67,7 +67,7 @@ def test_actions_are_enqueued_before_the_next_step(tmp_path: Path) -> None:
 
     agent = SteppedAgent(tmp_path)
     order = []
-    store = Store(agent.state, enqueue, agent.clock)
+    store = StateStore(agent.state, enqueue, agent.clock)
     other = threading.Thread(target=store.send, args=[NodeRead("desk-7", CLOSED)])
     store.send(Tick())
     other.join()

@@ -22,7 +22,7 @@ from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK, UNLOCKED
 from fivespot.core.agent.rules.scans import scan_result
 from fivespot.core.agent.view import status_of
 from fivespot.core.protocol.pods import ClosedPods
-from fivespot.core.protocol.request import Cause, cause_in
+from fivespot.core.protocol.request import RequestCause, cause_in
 from tests.adapters.node.hanging import hang, release
 from tests.adapters.node.started import fake_process
 from tests.adapters.node.test_processor_time import V2, groups
@@ -306,7 +306,7 @@ def test_limit_on_the_node_turns_the_load_on_for_any_list(agent: SteppedAgent) -
         agent.watch(30, every=5)
         assert agent.loan.signs == signs
     assert "1.00 cores over the last 30 s; the limit is 0.5" in status(agent)
-    assert (reasons(agent), cause_in(BUSY)) == ([BUSY], Cause.PRESENCE)
+    assert (reasons(agent), cause_in(BUSY)) == ([BUSY], RequestCause.PRESENCE)
 
 
 def test_load_that_is_not_measured_is_not_away(tmp_path: Path) -> None:

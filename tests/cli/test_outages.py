@@ -11,7 +11,7 @@ import pytest
 
 from fivespot.core.names import LEADER_LEASE, PROVIDER_LEASE, SYSTEM_NAMESPACE
 from fivespot.core.protocol.request import request_annotations
-from fivespot.core.tools.outages import Cause
+from fivespot.core.tools.outages import OutageCause
 from tests.cli.running import Ended, run
 from tests.support.desks import LEASES, lease
 from tests.support.faultyapi.faults import CutStream
@@ -33,18 +33,18 @@ CHANGES = {
 }
 """Each command, with the words in which it promises an effect."""
 WORDS = {
-    Cause.NO_LEADER: "no controller is the leader",
-    Cause.NO_PROVIDER: "no provider is the leader",
-    Cause.NODE_LEFT_ALONE: "5spot-namespace",
-    Cause.NODE_OUT_OF_REACH: "forbidden",
+    OutageCause.NO_LEADER: "no controller is the leader",
+    OutageCause.NO_PROVIDER: "no provider is the leader",
+    OutageCause.NODE_LEFT_ALONE: "5spot-namespace",
+    OutageCause.NODE_OUT_OF_REACH: "forbidden",
 }
 OUTAGES = [
-    Cause.NO_LEADER,
-    Cause.NO_PROVIDER,
+    OutageCause.NO_LEADER,
+    OutageCause.NO_PROVIDER,
     pytest.param(
-        Cause.NODE_LEFT_ALONE, marks=pytest.mark.one_way("only a plain Node consents", way=PlainNodeWay)
+        OutageCause.NODE_LEFT_ALONE, marks=pytest.mark.one_way("only a plain Node consents", way=PlainNodeWay)
     ),
-    Cause.NODE_OUT_OF_REACH,
+    OutageCause.NODE_OUT_OF_REACH,
 ]
 Type = Callable[[str], Ended]
 
@@ -53,7 +53,7 @@ def request(here: Site, name: str) -> None:
     here.annotate_node(name, **request_annotations("process-match: blender", NOON))
 
 
-async def suffer(here: Site, outage: Cause | None) -> None:
+async def suffer(here: Site, outage: OutageCause | None) -> None:
     """Lend one desk and reclaim another. Then let the controller see the outage, and stop it."""
     async with running(here):
         for name in (DESK, HELD):
@@ -61,10 +61,10 @@ async def suffer(here: Site, outage: Cause | None) -> None:
             await here.until_phase("Active", name=name)
         request(here, HELD)
         await here.until_phase("Disabled", name=HELD)
-        if outage is Cause.NODE_LEFT_ALONE:
+        if outage is OutageCause.NODE_LEFT_ALONE:
             for node in here.way.nodes.values():
                 node.consent(None)
-        elif outage is Cause.NODE_OUT_OF_REACH:
+        elif outage is OutageCause.NODE_OUT_OF_REACH:
             here.child.authorizer = lambda _, asked: asked.resource != "nodes"
             here.child.faults.on_streams(CutStream(), resource="nodes")
         await here.rest(120)
@@ -72,12 +72,12 @@ async def suffer(here: Site, outage: Cause | None) -> None:
     here.child.authorizer = None
     if here.management.world.namespace(SYSTEM_NAMESPACE) is None:
         here.management.create("v1", "namespaces", {"metadata": {"name": SYSTEM_NAMESPACE}})
-    for name, cause in ((LEADER_LEASE, Cause.NO_LEADER), (PROVIDER_LEASE, Cause.NO_PROVIDER)):
+    for name, cause in ((LEADER_LEASE, OutageCause.NO_LEADER), (PROVIDER_LEASE, OutageCause.NO_PROVIDER)):
         holder = "" if outage is cause else "pod-a"
         here.management.create(*LEASES, lease(timedelta(days=1), holder, name), SYSTEM_NAMESPACE)
 
 
-def during(outage: Cause | None, folder: Path, check: Callable[[Site, Type], None]) -> None:
+def during(outage: OutageCause | None, folder: Path, check: Callable[[Site, Type], None]) -> None:
     async def story() -> None:
         async with site(start=False, clock=HandClock(datetime.now(UTC))) as here:
             await suffer(here, outage)
@@ -107,10 +107,10 @@ def flat(text: str) -> str:
 
 @pytest.mark.quick(1)
 @pytest.mark.parametrize("outage", OUTAGES)
-def test_no_command_gives_an_all_clear_in_an_outage(outage: Cause, way, tmp_path: Path) -> None:
+def test_no_command_gives_an_all_clear_in_an_outage(outage: OutageCause, way, tmp_path: Path) -> None:
     is_plain = way is PlainNodeWay
-    is_of_node = outage in (Cause.NODE_LEFT_ALONE, Cause.NODE_OUT_OF_REACH)
-    breaks_promises = outage is Cause.NO_LEADER or (is_of_node and is_plain)
+    is_of_node = outage in (OutageCause.NODE_LEFT_ALONE, OutageCause.NODE_OUT_OF_REACH)
+    breaks_promises = outage is OutageCause.NO_LEADER or (is_of_node and is_plain)
 
     def check(_here: Site, typed: Type) -> None:
         for line, promise in forms():
@@ -147,8 +147,8 @@ def test_no_command_warns_on_a_healthy_cluster(way, tmp_path: Path) -> None:
 
 
 @pytest.mark.quick(0)
-@pytest.mark.parametrize("outage", [it for it in OUTAGES if it is not Cause.NO_PROVIDER])
-def test_reports_name_the_owner_who_waits(outage: Cause, way, tmp_path: Path) -> None:
+@pytest.mark.parametrize("outage", [it for it in OUTAGES if it is not OutageCause.NO_PROVIDER])
+def test_reports_name_the_owner_who_waits(outage: OutageCause, way, tmp_path: Path) -> None:
     def check(here: Site, typed: Type) -> None:
         assert "is requested back" not in typed("status").out
         node = here.child.world.store.get("nodes", ("", DESK))
@@ -161,7 +161,7 @@ def test_reports_name_the_owner_who_waits(outage: Cause, way, tmp_path: Path) ->
         assert "No machine is reclaimed" not in typed(f"reclaim status {DESK}").out
         listed = json.loads(typed("reclaim status -o json").out)
         assert [(it["node"], it["reason"]) for it in listed["waiting"]] == [(DESK, "game")]
-        is_unknown = way is PlainNodeWay and outage is not Cause.NO_LEADER
+        is_unknown = way is PlainNodeWay and outage is not OutageCause.NO_LEADER
         if is_unknown:
             assert f"sm/{HELD} in namespace" in typed(f"reclaim request {HELD}").err.partition("\n")[0]
         assert [it["state"] for it in listed["machines"]] == ["unknown" if is_unknown else "out"]
@@ -169,7 +169,7 @@ def test_reports_name_the_owner_who_waits(outage: Cause, way, tmp_path: Path) ->
         assert "is requested back" in flat(doctor.out)
 
         here.child.authorizer = lambda _, asked: asked.resource != "nodes"
-        assert ("requests on the Nodes" in flat(typed("status").out)) is (outage is Cause.NO_LEADER)
+        assert ("requests on the Nodes" in flat(typed("status").out)) is (outage is OutageCause.NO_LEADER)
         done = typed(f"reclaim status {DESK}")
         assert ("No machine is reclaimed" in done.out, "requests on the Nodes" in done.err) == (False, True)
 

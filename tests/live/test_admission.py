@@ -27,7 +27,7 @@ from fivespot.core.names import (
     RECLAIM_REQUESTED,
     SYSTEM_NAMESPACE,
 )
-from fivespot.core.protocol.keys import KEPT_UNTIL, TABLE, Key, Place, Writer
+from fivespot.core.protocol.keys import KEPT_UNTIL, TABLE, Key, KeyLocation, Writer
 from tests.core.protocol.test_policy import GUARDED, OF_CLOSING, OF_KUBELET
 from tests.live import product
 from tests.live.product import ROOT
@@ -116,7 +116,7 @@ def agent_on(plane: ControlPlane, node: str, folder: Path) -> Path:
 
 def setting(key: Key[Any], value: str | None) -> dict[str, Any]:
     """Return the patch that gives a key of the table this value. None removes the key."""
-    if key.place is Place.TAINT:
+    if key.place is KeyLocation.TAINT:
         return {"spec": {"taints": value and [{"key": key.name, "value": value, "effect": "NoSchedule"}]}}
     return {"metadata": {f"{key.place.value}s": {key.name: value}}}
 
@@ -231,9 +231,13 @@ def test_each_account_sets_the_unguarded_keys(accounts: dict[str, Account]) -> N
 @pytest.mark.usefixtures("accounts")
 def test_new_node_may_have_the_keys_of_the_controller(plane: ControlPlane) -> None:
     keys = [key for key in TABLE if key.writer is Writer.CONTROLLER and key.name != AGENT_CONFIG]
-    marks = {place: {key.name: "1" for key in keys if key.place is place} for place in Place}
-    meta = {"name": "desk-9", "labels": marks[Place.LABEL], "annotations": marks[Place.ANNOTATION]}
-    taints = [{"key": name, "effect": "NoSchedule"} for name in marks[Place.TAINT]]
+    marks = {place: {key.name: "1" for key in keys if key.place is place} for place in KeyLocation}
+    meta = {
+        "name": "desk-9",
+        "labels": marks[KeyLocation.LABEL],
+        "annotations": marks[KeyLocation.ANNOTATION],
+    }
+    taints = [{"key": name, "effect": "NoSchedule"} for name in marks[KeyLocation.TAINT]]
     node = json.dumps({"apiVersion": "v1", "kind": "Node", "metadata": meta, "spec": {"taints": taints}})
     for user in (("system:node:desk-9", ["system:nodes"]), ("restore", ["patch"])):
         plane.kubectl("create", "--dry-run=server", "-f", "-", input=node, kubeconfig=plane.kubeconfig(*user))

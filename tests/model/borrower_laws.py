@@ -17,7 +17,12 @@ if TYPE_CHECKING:
     from tests.model.life import Life
 
 UNMOUNT: Final = timedelta(seconds=30)
-_FORCE: Final = (act.Cause.RECLAIM, act.Cause.KILL_SWITCH, act.Cause.DRAIN_TIMEOUT, act.Cause.HOST_STOPS)
+_FORCE: Final = (
+    act.PodEndCause.RECLAIM,
+    act.PodEndCause.KILL_SWITCH,
+    act.PodEndCause.DRAIN_TIMEOUT,
+    act.PodEndCause.HOST_STOPS,
+)
 """The causes of deletions. All others are causes of evictions."""
 
 
@@ -38,7 +43,7 @@ def every_ended_pod_has_its_true_cause(life: "Life", action: act.Action) -> bool
         or (why.cause in _FORCE) != isinstance(action, act.DeletePod)
     ):
         return True
-    if why.cause is act.Cause.DRAIN_TIMEOUT and action.grace_seconds < 1:
+    if why.cause is act.PodEndCause.DRAIN_TIMEOUT and action.grace_seconds < 1:
         return True  # a successor could run beside the pod
     return why.cause not in life.history.causes
 
@@ -98,7 +103,7 @@ def _unmounts(life: "Life", node: NodeView | None) -> bool:
 def no_node_is_deleted_before_its_unmounts(life: "Life", action: act.Action) -> bool:
     if not isinstance(action, act.DeleteNode) or not _unmounts(life, node_of(life, action)):
         return False
-    return life.fake.capi is not None or act.Cause.DRAIN_TIMEOUT not in life.history.causes
+    return life.fake.capi is not None or act.PodEndCause.DRAIN_TIMEOUT not in life.history.causes
 
 
 def no_kubelet_is_given_up_before_its_unmounts(life: "Life", action: act.Action) -> bool:

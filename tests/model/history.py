@@ -76,7 +76,7 @@ class History:
     replacements: int = 0
     latency: timedelta | None = None
     clock_was_set: bool = False
-    causes: frozenset[act.Cause] = frozenset()
+    causes: frozenset[act.PodEndCause] = frozenset()
     deleted_at: datetime | None = None
     arrivals: Mapping[str, datetime] = attrs.field(factory=dict)
     needs_cordon: bool = False
@@ -144,7 +144,7 @@ class History:
     def note_world(self, life: "Life") -> None:
         """Record what the controller is about to see."""
         earlier = self.causes if life.view.status.shutdown is not None else frozenset()
-        self.causes = (earlier - {act.Cause.DRAIN_TIMEOUT}) | _causes(life)
+        self.causes = (earlier - {act.PodEndCause.DRAIN_TIMEOUT}) | _causes(life)
         if "disabled" in life.edits:
             self.restored_hold = False  # `enabled: false` releases a hold
         if (record := life.view.status.reclaim) is not None and record.owner_done_at is not None:
@@ -201,7 +201,7 @@ def _drain_has_timed_out(life: "Life") -> bool:
     return any(life.history.clock_was_set or life.now >= at + limit for at in starts if at)
 
 
-def _causes(life: "Life") -> set[act.Cause]:
+def _causes(life: "Life") -> set[act.PodEndCause]:
     capi, cluster, override = life.fake.capi, value_of(life.fake.cluster), life.override
     spot, ours = life.view.status.spot_schedule, life.fake.infrastructure
     taken_out = (
@@ -219,15 +219,15 @@ def _causes(life: "Life") -> set[act.Cause]:
     for_owner = life.kept_until is not None or ("away" in life.edits and not life.view.status.ready)
     ended = unsteady or not model.RESOLVED.get(life.says, spot is not None and spot.active)
     present = {
-        act.Cause.SCHEDULE: ended or for_owner,
-        act.Cause.HOST_STOPS: states.host_stops(node),
-        act.Cause.OPERATOR: any(taken_out),
-        act.Cause.REPLACEMENT: faulty,
-        act.Cause.LEFT_OVER: not life.lent or act.Part.NODE in life.cache,
-        act.Cause.DRAIN_TIMEOUT: _drain_has_timed_out(life),
-        act.Cause.RECLAIM: life.history.reclaimed
+        act.PodEndCause.SCHEDULE: ended or for_owner,
+        act.PodEndCause.HOST_STOPS: states.host_stops(node),
+        act.PodEndCause.OPERATOR: any(taken_out),
+        act.PodEndCause.REPLACEMENT: faulty,
+        act.PodEndCause.LEFT_OVER: not life.lent or act.Part.NODE in life.cache,
+        act.PodEndCause.DRAIN_TIMEOUT: _drain_has_timed_out(life),
+        act.PodEndCause.RECLAIM: life.history.reclaimed
         or (life.plain and node is not None and states.is_asked_back(node)),
-        act.Cause.KILL_SWITCH: life.host_is_killed,
+        act.PodEndCause.KILL_SWITCH: life.host_is_killed,
     }
     return {cause for cause, holds in present.items() if holds}
 

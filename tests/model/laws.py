@@ -21,7 +21,7 @@ from fivespot.core.decision import actions as act
 from fivespot.core.decision.cluster_api.manifest import drift
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.lending import is_lent
-from fivespot.core.decision.node.drain import owner_of
+from fivespot.core.decision.node.drain import controller_of
 from fivespot.core.decision.node.labels import NO_HOURS
 from fivespot.core.decision.observation import (
     CapiMachineView,
@@ -692,7 +692,7 @@ def a_drain_waits_for_the_volumes(seen: Seen) -> str | None:
 def returning_pods_are_evicted_after_a_back_off(seen: Seen) -> str | None:
     now = max(seen.now, seen.now - seen.obs.clock_set_by) if seen.obs.returning else seen.now
     waiting = {entry.owner for entry in seen.obs.returning if now < entry.evicted_at}
-    uids = {pod.uid for pod in value_of(seen.obs.pods) or () if owner_of(pod) in waiting}
+    uids = {pod.uid for pod in value_of(seen.obs.pods) or () if controller_of(pod) in waiting}
     return next((repr(a) for a in seen.actions if isinstance(a, act.EvictPod) and a.uid in uids), None)
 
 

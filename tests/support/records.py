@@ -5,22 +5,22 @@ from random import Random
 
 from fivespot.core.api.codec import encode
 from fivespot.core.api.machine_record import MachineRecord, Use
-from fivespot.core.decision.record.sums import State, Stretch, with_stretches
+from fivespot.core.decision.record.sums import Stretch, UseAndReason, with_stretches
 
 HOUR = timedelta(hours=1)
-LENT, OWNER, OUT = State(Use.LENT), State(Use.OWNER), State(Use.NOT_OFFERED)
-ASLEEP = State(Use.FAULT, "NodeNotReady")
-Night = list[tuple[float, State]]
+LENT, OWNER, OUT = UseAndReason(Use.LENT), UseAndReason(Use.OWNER), UseAndReason(Use.NOT_OFFERED)
+ASLEEP = UseAndReason(Use.FAULT, "NodeNotReady")
+Night = list[tuple[float, UseAndReason]]
 """The hours of each state in a window."""
-WHOLE: Night = [(0.05, State(Use.JOINING)), (11.95, LENT)]
+WHOLE: Night = [(0.05, UseAndReason(Use.JOINING)), (11.95, LENT)]
 LATE: Night = [(5, OWNER), (7, LENT)]
 LOST: Night = [(12, ASLEEP)]
 _NIGHTS = (
     *[WHOLE] * 14,
     *[LATE] * 3,
     LOST,
-    [(12, State(Use.ADMINISTRATOR))],
-    [(8, LENT), (4, State(Use.FAULT, "DiskPressure"))],
+    [(12, UseAndReason(Use.ADMINISTRATOR))],
+    [(8, LENT), (4, UseAndReason(Use.FAULT, "DiskPressure"))],
 )
 
 

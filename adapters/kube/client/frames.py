@@ -37,7 +37,7 @@ class WatchEvent:
 
 
 @attrs.frozen
-class Page:
+class ListPage:
     """One page of a list, not decoded yet. `more` is the token of the next page, empty on the last."""
 
     items: list[msgspec.Raw]
@@ -131,13 +131,13 @@ def decode_error(body: bytes) -> Object | str:
         return body.decode(errors="replace")
 
 
-def decode_page(body: bytes, resource: Resource) -> Page:
+def decode_page(body: bytes, resource: Resource) -> ListPage:
     """Decode one page of a list. Raise BadAnswer if the body is not a list."""
     try:
         page = _LIST.decode(body)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
         raise BadAnswer(f"a list that cannot be read: {error}") from error
-    return Page(page.items or [], resource, page.metadata.resource_version, page.metadata.more)
+    return ListPage(page.items or [], resource, page.metadata.resource_version, page.metadata.more)
 
 
 def _slim(body: Object) -> Object:

@@ -25,7 +25,7 @@ from fivespot.adapters.kube.client.errors import (
     Unavailable,
     error_of,
 )
-from fivespot.adapters.kube.client.frames import Page, WatchEvent
+from fivespot.adapters.kube.client.frames import ListPage, WatchEvent
 from fivespot.adapters.kube.client.http import Transport
 from fivespot.adapters.kube.client.resources import PODS, Object, Resource
 from fivespot.core.names import FIELD_MANAGER
@@ -45,7 +45,7 @@ class ListResult:
     """
 
     asked: ApiRequest
-    pages: tuple[Page, ...]
+    pages: tuple[ListPage, ...]
     resource_version: str
 
     def each(self) -> Iterator[Object]:
@@ -366,7 +366,7 @@ class Operations:
     async def _pages(
         self, asked: ApiRequest, resource: Resource, path: str, selectors: Mapping[str, str], limit: int
     ) -> ListResult:
-        pages: list[Page] = []
+        pages: list[ListPage] = []
         params: dict[str, str | int] = {**selectors, **({"limit": limit} if limit else {})}
         while True:
             page = _page(asked, resource, await self._transport.read(asked, path, params))
@@ -399,7 +399,7 @@ def decoded(asked: ApiRequest, answer: bytes) -> Object:
         raise Unavailable(asked, message=str(error)) from error
 
 
-def _page(asked: ApiRequest, resource: Resource, answer: bytes) -> Page:
+def _page(asked: ApiRequest, resource: Resource, answer: bytes) -> ListPage:
     try:
         return frames.decode_page(answer, resource)
     except frames.BadAnswer as error:

@@ -12,7 +12,7 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden, NotFound, 
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.core.errors import FivespotError
-from fivespot.core.tools.doctor.checks import Diagnosis, failed, ok, warning
+from fivespot.core.tools.doctor.checks import CheckResult, failed, ok, warning
 from fivespot.core.tools.doctor.permissions import Right, denials
 
 _SUBJECT: Final = "API server"
@@ -29,7 +29,7 @@ _ACCESS_OF_OTHERS: Final = Resource(
 )
 
 
-async def connection(gateway: Gateway) -> Diagnosis:
+async def connection(gateway: Gateway) -> CheckResult:
     """Return the server's version and our identity there, or the step that failed."""
     begun = time.monotonic()
     try:
@@ -57,7 +57,7 @@ async def identity(gateway: Gateway) -> str:
     return str(review.get("status", {}).get("userInfo", {}).get("username", "an unknown user"))
 
 
-async def _failed_step(server: str, error: Unavailable) -> Diagnosis:
+async def _failed_step(server: str, error: Unavailable) -> CheckResult:
     """Find the step at which a server cannot be reached: DNS, TCP, TLS or HTTP."""
     parts = urlsplit(server)
     host, port = parts.hostname or "", parts.port or _HTTPS
@@ -107,7 +107,7 @@ async def permissions(
     subject: str,
     account: tuple[str, str] | None = None,
     remedy: str = "",
-) -> list[Diagnosis]:
+) -> list[CheckResult]:
     """Ask for each right. Return a finding for each resource with a missing one, or one that all are granted.
 
     A missing right is a failure, or a warning if it is optional.
@@ -152,13 +152,13 @@ async def _is_granted(gateway: Gateway, right: Right, account: tuple[str, str] |
     return review.get("status", {}).get("allowed") is True
 
 
-def unread(subject: str, error: FivespotError) -> Diagnosis:
+def unread(subject: str, error: FivespotError) -> CheckResult:
     """Return the warning that a check was not possible."""
     fix = error.advice() if isinstance(error, ApiError) else ""
     return warning(subject, f"could not be checked: {error}", fix or "try again")
 
 
-def not_checked(subject: str, error: ApiError) -> Diagnosis:
+def not_checked(subject: str, error: ApiError) -> CheckResult:
     """Return that a read has failed. A tenant sees a refusal at every call, so its text is short."""
     if isinstance(error, Forbidden):
         return warning(subject, "could not be checked: you lack the permission", error.advice())

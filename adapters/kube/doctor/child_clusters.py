@@ -18,7 +18,7 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import counted
 from fivespot.core.tools.doctor import admission
-from fivespot.core.tools.doctor.checks import Diagnosis, Grade, failed
+from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, failed
 from fivespot.core.tools.doctor.permissions import on_nodes
 
 _AT_ONCE: Final = 8
@@ -27,7 +27,7 @@ _AT_ONCE: Final = 8
 
 async def child_clusters(
     management: Gateway, machines: list[MachineView], *, allow_local: bool
-) -> list[Diagnosis]:
+) -> list[CheckResult]:
     """Check the Secret, the connection and the permissions of each cluster that machines join."""
     users: dict[ChildKey, list[MachineView]] = {}
     for machine in machines:
@@ -35,7 +35,7 @@ async def child_clusters(
             users.setdefault(child_key(machine), []).append(machine)
     slots = asyncio.Semaphore(_AT_ONCE)
 
-    async def one(key: ChildKey) -> list[Diagnosis]:
+    async def one(key: ChildKey) -> list[CheckResult]:
         async with slots:
             return await _child(management, key, users[key], allow_local=allow_local)
 
@@ -46,7 +46,7 @@ async def child_clusters(
 
 async def _child(
     management: Gateway, key: ChildKey, machines: list[MachineView], *, allow_local: bool
-) -> list[Diagnosis]:
+) -> list[CheckResult]:
     subject = f"Secret {key.namespace}/{key.secret}"
     try:
         gateway = await child_gateway(management, key, allow_local=allow_local)
@@ -61,7 +61,7 @@ async def _child(
         return [failed(subject, f"{why.reason}: {why.why}; {users} it", fix)]
     async with gateway:
         reached = attrs.evolve(await connection(gateway), subject=subject)
-        if reached.level is Grade.FAILED:
+        if reached.level is CheckLevel.FAILED:
             return [reached]
         found = await permissions(gateway, on_nodes(machines), f"permissions by {subject}")
         if any(machine.intent.reclaim_enabled for machine in machines):

@@ -14,7 +14,7 @@ from fivespot.core.api import reasons
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.errors import FivespotError
 from fivespot.core.text import counted
-from fivespot.core.tools.doctor.checks import Diagnosis, Grade, ok, warning
+from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, ok, warning
 from fivespot.core.tools.doctor.fleet_health import dry_run_problem
 from fivespot.core.tools.doctor.permissions import Right
 
@@ -24,7 +24,7 @@ _AT_ONCE: Final = 4
 
 async def try_creations(
     gateway: Gateway, machines: Iterable[MachineView], embedded: Iterable[Resource], now: datetime
-) -> list[Diagnosis]:
+) -> list[CheckResult]:
     """Check that the server would create each machine's objects. `embedded` are the kinds in their specs."""
     try:
         capi = await gateway.resolve(CAPI_MACHINES.group, CAPI_MACHINES.kind, CAPI_MACHINES.version)
@@ -33,11 +33,11 @@ async def try_creations(
     # A refusal of our own user says nothing about a spec.
     rights = [Right(kind.group, kind.plural, "create") for kind in (capi, *embedded)]
     access, *_ = await permissions(gateway, rights, _SUBJECT)
-    if access.level is not Grade.OK:
+    if access.level is not CheckLevel.OK:
         fix = "run the command as an administrator"
         return [warning(_SUBJECT, f"skipped for this user: {access.message}", fix)]
     valid = [machine for machine in machines if machine.spec is not None and not machine.metadata.deleting]
-    found: list[Diagnosis] = []
+    found: list[CheckResult] = []
     for start in range(0, len(valid), _AT_ONCE):
         batch = valid[start : start + _AT_ONCE]
         results = await asyncio.gather(*(dry_run(gateway, machine, capi.version, now) for machine in batch))

@@ -19,7 +19,7 @@ from fivespot.adapters.kube.control.streams import CAPI_MACHINES, CLUSTERS, mach
 from fivespot.adapters.kube.doctor.access import connection, permissions, unread
 from fivespot.adapters.kube.doctor.child_clusters import child_clusters
 from fivespot.adapters.kube.doctor.creations import try_creations
-from fivespot.adapters.kube.doctor.installation import Installation, Running
+from fivespot.adapters.kube.doctor.installation import InstallationCheck, Running
 from fivespot.adapters.kube.doctor.obstacles import read_pauses
 from fivespot.adapters.kube.doctor.outages import read_outages, with_waiting_owners
 from fivespot.adapters.kube.doctor.plain_nodes import lacks_agent_pods, own_pods, users_of_nodes
@@ -37,7 +37,7 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.names import CAPI_GROUP, CONTROLLER_ACCOUNT, PROVIDER_GROUP
 from fivespot.core.text import counted
 from fivespot.core.tools.doctor import admission, checks, fleet_health, plain_nodes
-from fivespot.core.tools.doctor.checks import Diagnosis, Grade, failed, ok, shortened
+from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, failed, ok, shortened
 from fivespot.core.tools.doctor.deployments import controller_account
 from fivespot.core.tools.doctor.permissions import (
     FOR_PLAIN_NODES,
@@ -59,11 +59,11 @@ class Section:
     """A part of the report."""
 
     title: str
-    findings: tuple[Diagnosis, ...]
+    findings: tuple[CheckResult, ...]
 
 
 @attrs.frozen(kw_only=True)
-class Examination(Installation):
+class Examination(InstallationCheck):
     """One run of the checks, on an installation and all that it manages.
 
     Attributes:
@@ -77,7 +77,7 @@ class Examination(Installation):
     async def sections(self) -> AsyncIterator[Section]:
         """Return each section as soon as it is done. An unreachable server gives only the first."""
         reached = await connection(self.gateway)
-        if reached.level is Grade.FAILED:
+        if reached.level is CheckLevel.FAILED:
             yield Section(title="management cluster", findings=(reached,))
             return
         in_sandbox = await sandbox_time(self.gateway)
@@ -146,13 +146,13 @@ class Examination(Installation):
 
     # The machines
 
-    async def _outages(self, machines: list[MachineView]) -> list[Diagnosis]:
+    async def _outages(self, machines: list[MachineView]) -> list[CheckResult]:
         """Return the stopped providers and the owners who wait. Other sections name what cannot be read."""
         found = await read_outages(self.gateway, machines, self.namespace, self.lease)
         found = await with_waiting_owners(self.gateway, machines, found, allow_local=self.allow_local)
         return [*found.no_provider, *(each.finding for each in found.waiting)]
 
-    async def _machines(self) -> tuple[list[MachineView], list[Diagnosis]]:
+    async def _machines(self) -> tuple[list[MachineView], list[CheckResult]]:
         try:
             found = (await self._all(machines_stream(self.allowed))).values()
         except FivespotError as error:
@@ -165,9 +165,9 @@ class Examination(Installation):
 
     async def _cluster_api(
         self, machines: list[MachineView], now: datetime, account: tuple[str, str] | None
-    ) -> tuple[list[Diagnosis], set[Resource]]:
+    ) -> tuple[list[CheckResult], set[Resource]]:
         """Return the findings, and the kinds that the machines embed."""
-        findings: list[Diagnosis] = []
+        findings: list[CheckResult] = []
         try:
             capi = await self.gateway.resolve(CAPI_MACHINES.group, CAPI_MACHINES.kind, CAPI_MACHINES.version)
             findings.append(ok("Machine", f"{capi.api_version} is served"))
@@ -179,7 +179,7 @@ class Examination(Installation):
         except KindNotServed as error:
             # Only a controller that may lend the Nodes of its own cluster is of use without Cluster API.
             rights = await permissions(self.gateway, FOR_PLAIN_NODES, "permissions", account)
-            needed = bool(machines) or any(each.level is Grade.FAILED for each in rights)
+            needed = bool(machines) or any(each.level is CheckLevel.FAILED for each in rights)
             findings.append(checks.cluster_api_missing(str(error), needed=needed))
         except FivespotError as error:
             findings.append(unread("Cluster API", error))
@@ -188,7 +188,9 @@ class Examination(Installation):
             findings.append(await self._ingredient(api_version, kind, count, in_use))
         return findings, in_use
 
-    async def _ingredient(self, api_version: str, kind: str, count: int, in_use: set[Resource]) -> Diagnosis:
+    async def _ingredient(
+        self, api_version: str, kind: str, count: int, in_use: set[Resource]
+    ) -> CheckResult:
         group, _, version = api_version.rpartition("/")
         subject = f"{kind} of {group}"
         try:
@@ -212,7 +214,7 @@ class Examination(Installation):
 
     async def _permissions(
         self, machines: list[MachineView], made_of: set[Resource], account: tuple[str, str] | None
-    ) -> list[Diagnosis]:
+    ) -> list[CheckResult]:
         """Check the permissions of the controller's account; without one, as in a terminal, check ours."""
         kinds = {(resource.group, resource.plural) for resource in made_of}
         kinds |= {(kind.group, kind.plural) for kind in KINDS if kind.group == PROVIDER_GROUP}
@@ -229,7 +231,7 @@ class Examination(Installation):
 
     async def _own_nodes(
         self, machines: list[MachineView], account: tuple[str, str] | None, running: Running
-    ) -> list[Diagnosis]:
+    ) -> list[CheckResult]:
         """Check what the machines with Nodes in the controller's own cluster need there."""
         found = await permissions(self.gateway, on_nodes(machines), "permissions", account, LEND_NODES)
         if any(machine.intent.reclaim_enabled for machine in machines):
@@ -290,7 +292,7 @@ def _made_of(machines: Iterable[MachineView]) -> Counter[tuple[str, str]]:
     return Counter((template.api_version, template.kind) for template in templates)
 
 
-async def examine_kind(gateway: Gateway, kind: Kind, *, needed: bool) -> Diagnosis:
+async def examine_kind(gateway: Gateway, kind: Kind, *, needed: bool) -> CheckResult:
     """Check whether the cluster serves a kind of ours, with all of its fields."""
     try:
         served = await gateway.resolve(kind.group, kind.name, kind.version)

@@ -15,7 +15,7 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.names import CONTROLLER_ACCOUNT, CONTROLLER_TOKEN
 from fivespot.core.ports import Clock
 from fivespot.core.tools.doctor import admission, checks
-from fivespot.core.tools.doctor.checks import Diagnosis, Grade, failed, ok
+from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, failed, ok
 from fivespot.core.tools.doctor.deployments import (
     Deployment,
     controller_account,
@@ -38,14 +38,14 @@ class Running:
         movable: False if no Node would take a new pod of a Deployment.
     """
 
-    findings: list[Diagnosis]
+    findings: list[CheckResult]
     account: str | None = None
     outside: bool = False
     movable: bool = True
 
 
 @attrs.frozen(kw_only=True)
-class Installation:
+class InstallationCheck:
     """The 5-Spot that has the Lease `lease` in `namespace`, in the management cluster of `gateway`.
 
     With `impersonating`, the permissions of the gateway's user are checked, not those of the controller.
@@ -60,7 +60,7 @@ class Installation:
     async def running(self, here: list[MachineView]) -> Running:
         """Return the findings. The machines `here` lend Nodes of this cluster."""
         leaders = (await self._leader(), *await self._other_leaders())
-        installed = await self._workloads(here, has_leader=leaders[0].level is Grade.OK)
+        installed = await self._workloads(here, has_leader=leaders[0].level is CheckLevel.OK)
         policies = await admission_policies(
             self.gateway,
             admission.IN_MANAGEMENT,
@@ -114,7 +114,7 @@ class Installation:
         except ApiError:
             return False
 
-    async def _leader(self) -> Diagnosis:
+    async def _leader(self) -> CheckResult:
         name = f"{self.namespace}/{self.lease}"
         try:
             lease = read_lease(await self.gateway.get(LEASES, self.namespace, self.lease))
@@ -125,7 +125,7 @@ class Installation:
         lasts = timedelta(seconds=lease.duration)
         return checks.leader(name, lease.holder, lease.renewed, lasts, self.clock.now())
 
-    async def _other_leaders(self) -> list[Diagnosis]:
+    async def _other_leaders(self) -> list[CheckResult]:
         """Look for the Leases of other installations, each of which has its own namespace."""
         try:
             listed = await self.gateway.list(LEASES, field_selector=f"metadata.name={self.lease}")

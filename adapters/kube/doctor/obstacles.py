@@ -15,7 +15,7 @@ from fivespot.adapters.kube.doctor.outages import nodes_named, read_outages, wit
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.names import CAPI_GROUP, MACHINE_LABEL, V1BETA2
-from fivespot.core.tools.doctor.checks import Diagnosis
+from fivespot.core.tools.doctor.checks import CheckResult
 from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.pauses import Pauses
 from fivespot.core.tools.views.obstacles import Obstacles
@@ -46,7 +46,7 @@ async def read_obstacles_and_owners(
     return attrs.evolve(found, outages=outages)
 
 
-async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pauses, list[Diagnosis]]:
+async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pauses, list[CheckResult]]:
     """Return the Clusters and Machines in the machines' namespaces, and a warning for an unreadable kind."""
     views = [each.view for each in machines if not each.view.intent.node_name]
     pauses, unread = Pauses(), {}
@@ -66,7 +66,7 @@ async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pa
 
 async def read_nodes(
     gateway: Gateway, names: Collection[str]
-) -> tuple[dict[str, NodeView] | None, list[Diagnosis]]:
+) -> tuple[dict[str, NodeView] | None, list[CheckResult]]:
     """Return those of these Nodes that exist; or None and a warning, if they cannot be read."""
     try:
         return await nodes_named(gateway, names), []

@@ -22,7 +22,7 @@ from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.names import LEADER_LEASE, PROVIDER_LEASE
 from fivespot.core.text import listed, one_line
 from fivespot.core.tools.doctor import checks
-from fivespot.core.tools.doctor.checks import Diagnosis
+from fivespot.core.tools.doctor.checks import CheckResult
 from fivespot.core.tools.outages import (
     Outages,
     WaitingOwner,
@@ -95,8 +95,8 @@ async def with_waiting_owners(
     results = await asyncio.gather(
         *(_waiting_in(gateway, *each, allow_local=allow_local) for each in clusters)
     )
-    unread = tuple(each for each in results if isinstance(each, Diagnosis))
-    waiting = (owner for each in results if not isinstance(each, Diagnosis) for owner in each)
+    unread = tuple(each for each in results if isinstance(each, CheckResult))
+    waiting = (owner for each in results if not isinstance(each, CheckResult) for owner in each)
     return attrs.evolve(outages, waiting=tuple(waiting), unread_nodes=unread)
 
 
@@ -109,7 +109,7 @@ async def nodes_named(gateway: Gateway, names: Collection[str]) -> dict[str, Nod
 
 async def _waiting_in(
     gateway: Gateway, cluster: "ChildKey", machines: Sequence[MachineView], *, allow_local: bool
-) -> list[WaitingOwner] | Diagnosis:
+) -> list[WaitingOwner] | CheckResult:
     """Return the requests on the Nodes of one cluster, or why they are unknown."""
     from fivespot.adapters.kube.doctor.child_clusters import child_gateway  # noqa: PLC0415 - only in an outage
 
@@ -152,7 +152,7 @@ async def _lease_or_none(gateway: Gateway, namespace: str, name: str) -> list[Ob
     return []
 
 
-def _state_of(body: Object, process: str) -> Diagnosis:
+def _state_of(body: Object, process: str) -> CheckResult:
     lease = read_lease(body)
     name = f"{body['metadata']['namespace']}/{body['metadata']['name']}"
     lasts = timedelta(seconds=lease.duration)

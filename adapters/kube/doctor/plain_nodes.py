@@ -18,13 +18,15 @@ from fivespot.adapters.kube.doctor.access import unread
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.names import CONSENT
 from fivespot.core.tools.doctor import plain_nodes
-from fivespot.core.tools.doctor.checks import Diagnosis
+from fivespot.core.tools.doctor.checks import CheckResult
 from fivespot.core.tools.doctor.volumes import stranded, tied_volumes
 
 _CLAIMS: Final = Resource("", "v1", "persistentvolumeclaims", "PersistentVolumeClaim", namespaced=True)
 
 
-async def users_of_nodes(gateway: Gateway, machines: Sequence[MachineView], by: str = "") -> list[Diagnosis]:
+async def users_of_nodes(
+    gateway: Gateway, machines: Sequence[MachineView], by: str = ""
+) -> list[CheckResult]:
     """Check the DaemonSets and volumes of the machines' Nodes, also before these consent.
 
     `by` ends each subject, and tells the cluster.
@@ -50,7 +52,7 @@ async def lacks_agent_pods(gateway: Gateway) -> bool:
         return False
 
 
-async def own_pods(gateway: Gateway, namespace: str, *, movable: bool) -> list[Diagnosis]:
+async def own_pods(gateway: Gateway, namespace: str, *, movable: bool) -> list[CheckResult]:
     """Check that no pod of 5-Spot in its `namespace` is on a Node that consents."""
     try:
         pods, nodes = await gateway.list(PODS, namespace), await gateway.list(NODES, label_selector=CONSENT)
@@ -61,7 +63,7 @@ async def own_pods(gateway: Gateway, namespace: str, *, movable: bool) -> list[D
 
 async def _daemon_sets(
     gateway: Gateway, lent: Sequence[Object], machines: Sequence[MachineView], subject: str
-) -> list[Diagnosis]:
+) -> list[CheckResult]:
     try:
         return plain_nodes.daemon_sets((await gateway.list(DAEMON_SETS)).items, lent, subject, machines)
     except NotFound:  # An older sandbox does not serve the kind.
@@ -72,7 +74,7 @@ async def _daemon_sets(
 
 async def _volumes(
     gateway: Gateway, nodes: Sequence[Object], lent: Collection[str], subject: str
-) -> list[Diagnosis]:
+) -> list[CheckResult]:
     try:
         tied = tied_volumes((await gateway.list(PERSISTENT_VOLUMES)).items, nodes, lent)
     except ApiError as error:

@@ -9,7 +9,7 @@ from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.adapters.kube.doctor.access import unread
 from fivespot.core.tools.doctor.admission import ShippedPolicy, begun, enforcement
-from fivespot.core.tools.doctor.checks import Diagnosis, ok
+from fivespot.core.tools.doctor.checks import CheckResult, ok
 
 _GROUP: Final = "admissionregistration.k8s.io"
 _KINDS: Final = (
@@ -31,7 +31,7 @@ async def admission_policies(
     *,
     as_controller: bool,
     optional: bool = False,
-) -> list[Diagnosis]:
+) -> list[CheckResult]:
     """Check that the cluster enforces these policies. The controller needs no permission to read them.
 
     An `optional` policy is checked only if it exists: this installation does not need it.

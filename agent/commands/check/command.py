@@ -25,7 +25,7 @@ from fivespot.core.agent.install.installation import kept_options
 from fivespot.core.agent.install.units import follows_node, options_in
 from fivespot.core.agent.matching.match import Hit
 from fivespot.core.agent.node import NodeState, identity_problem
-from fivespot.core.agent.owner.load import Usage, load_text
+from fivespot.core.agent.owner.load import ProcessorUsage, load_text
 from fivespot.core.agent.owner.obstacles import obstacles, session_count
 from fivespot.core.agent.owner.power import is_on_battery
 from fivespot.core.agent.owner.sleep import lock_end
@@ -167,7 +167,7 @@ def _obstacles(
 def _load(options: Options, node: NodeState | None) -> Iterator[str]:
     if node is None or node.load_limit is None:
         return
-    usage = Usage().after(time.monotonic(), processor_times(options.load_cgroups))
+    usage = ProcessorUsage().after(time.monotonic(), processor_times(options.load_cgroups))
     time.sleep(1)
     usage = usage.after(time.monotonic(), processor_times(options.load_cgroups))
     groups = listed(usage.counters, 5) or f"none of {options.load_cgroups} exists now"

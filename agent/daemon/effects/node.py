@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING
 from fivespot.adapters.kube.client.errors import ApiError, Conflict, Forbidden, Invalid, NotFound
 from fivespot.agent.kube.access import NoAccess, NotJoined
 from fivespot.core.agent.actions import NodeCall, ReadNode, WriteHeartbeat, WriteKeep, WriteRequest
-from fivespot.core.agent.events import CallFailed, Failure, NodeMissing, NodeRead
+from fivespot.core.agent.events import CallFailed, CallFailure, NodeMissing, NodeRead
 from fivespot.core.agent.node import NodeState
 
 if TYPE_CHECKING:
@@ -37,7 +37,7 @@ def _send(client: "ReclaimRequester", call: NodeCall) -> NodeState:
             return client.renew_heartbeat(call.node, call.heartbeat, call.now)
 
 
-def _failure_of(error: Exception) -> Failure:
+def _failure_of(error: Exception) -> CallFailure:
     if isinstance(error, Conflict):
-        return Failure.CONFLICT
-    return Failure.REFUSED if isinstance(error, Forbidden | Invalid) else Failure.OTHER
+        return CallFailure.CONFLICT
+    return CallFailure.REFUSED if isinstance(error, Forbidden | Invalid) else CallFailure.OTHER

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 from queue import Empty, SimpleQueue
 from typing import Final, NoReturn
 
-from fivespot.agent.daemon.store import Store
+from fivespot.agent.daemon.store import StateStore
 from fivespot.core.agent.actions import ScheduleTick
 from fivespot.core.agent.events import Tick
 from fivespot.core.agent.state import Clocks
@@ -19,7 +19,7 @@ def host_clocks() -> Clocks:
     return Clocks(datetime.now(UTC), time.clock_gettime(time.CLOCK_BOOTTIME), time.monotonic())
 
 
-def send_ticks(store: Store, scheduled: SimpleQueue[ScheduleTick]) -> NoReturn:
+def send_ticks(store: StateStore, scheduled: SimpleQueue[ScheduleTick]) -> NoReturn:
     """Send a tick now, and then at the time that was scheduled last."""
     due_at = 0.0
     while True:

@@ -11,7 +11,7 @@ from fivespot.adapters.kube.client.errors import ApiError
 from fivespot.adapters.node.shared_state import read_own_pods, read_shortage
 from fivespot.adapters.node.state_files import write_state
 from fivespot.adapters.node.weights import SHORTAGE, in_force
-from fivespot.agent.daemon.store import Store
+from fivespot.agent.daemon.store import StateStore
 from fivespot.agent.kube.access import NoAccess
 from fivespot.agent.kube.client import NodeClient
 from fivespot.agent.telemetry import Telemetry
@@ -38,7 +38,7 @@ class MemoryMonitor:
     """
 
     def __init__(
-        self, store: Store, client: NodeClient, folder: Path, file: Path, telemetry: Telemetry
+        self, store: StateStore, client: NodeClient, folder: Path, file: Path, telemetry: Telemetry
     ) -> None:
         self._store = store
         self._client = client

@@ -10,7 +10,7 @@ from fivespot.adapters.node.workers import JOB_WAIT
 from fivespot.agent.config.file import ListFile
 from fivespot.agent.daemon.monitors.host import HostMonitor
 from fivespot.agent.daemon.monitors.programs import Programs
-from fivespot.agent.daemon.store import Store
+from fivespot.agent.daemon.store import StateStore
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.actions import BeginScan
 from fivespot.core.agent.events import ExecsLost, HostChecked, Matched, ScanFinished
@@ -41,7 +41,7 @@ class Watcher:
 
     def __init__(
         self,
-        store: Store,
+        store: StateStore,
         file: ListFile | None,
         procfs: Procfs,
         choice: Choice,

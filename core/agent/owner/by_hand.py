@@ -26,7 +26,7 @@ _MAY_BE_IGNORED: Final = "But the cluster has not asked for an agent here, so it
 _NOT_KEPT: Final = "The cluster does not show your end; check with `5spot-agent status`."
 
 
-class Answer(NamedTuple):
+class CommandReply(NamedTuple):
     """Whether the command has succeeded, and its lines."""
 
     ok: bool
@@ -51,9 +51,9 @@ def refusal(caller: ProcessFacts | None, *, is_allowed: bool | None, group: str)
     return ""
 
 
-def answer_to_overruled(author: int, group: str) -> Answer:
+def answer_to_overruled(author: int, group: str) -> CommandReply:
     """Return the answer to a user who would shorten the keep of the user with the uid `author`."""
-    return Answer(
+    return CommandReply(
         ok=False,
         lines=[
             f"The user with uid {author} keeps this machine for longer; `5spot-agent status` shows the end.",
@@ -62,7 +62,7 @@ def answer_to_overruled(author: int, group: str) -> Answer:
     )
 
 
-def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> Answer:
+def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
     """Return the answer to a request without an end."""
     lines, kept = _about_the_loan(loan, zone), list(keep_lines(loan, zone))
     if loan.is_settled and loan.is_idle:
@@ -73,15 +73,17 @@ def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> Answer:
         ]
         lines += [] if kept or loan.hold else ["It may be lent later." + f" {HOW_TO_KEEP}" * loan.is_closed]
     causes = other_causes(loan) if loan.is_closed else []
-    return Answer(loan.is_settled, [*lines, *kept, *causes, *limits_of_request(loan)])
+    return CommandReply(loan.is_settled, [*lines, *kept, *causes, *limits_of_request(loan)])
 
 
-def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> Answer:
+def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
     """Return the answer to `request --until`."""
     plain = loan.node is not None and loan.node.is_plain
     kept = list(keep_lines(loan, zone)) or [_NOT_KEPT if plain else _CANNOT_KEEP]
     ok = loan.is_settled and loan.is_kept and loan.waiting_until is None
-    return Answer(ok, [*_about_the_loan(loan, zone), *kept, *other_causes(loan), *limits_of_request(loan)])
+    return CommandReply(
+        ok, [*_about_the_loan(loan, zone), *kept, *other_causes(loan), *limits_of_request(loan)]
+    )
 
 
 def has_nothing_to_keep(loan: Loan, *, was_kept: bool) -> bool:
@@ -89,15 +91,17 @@ def has_nothing_to_keep(loan: Loan, *, was_kept: bool) -> bool:
     return loan.node is None and loan.is_settled and not was_kept
 
 
-def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> Answer:
+def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> CommandReply:
     """Return the answer to `request --cancel`."""
     causes = other_causes(loan)
     if loan.waiting_until is not None:
-        return Answer(ok=False, lines=[lent_line(loan), *keep_lines(loan, zone), *causes])
+        return CommandReply(ok=False, lines=[lent_line(loan), *keep_lines(loan, zone), *causes])
     if before.is_kept or before.waiting_until is not None:
         done = "You no longer keep this machine." + " It may be lent by its schedule." * (not causes)
-        return Answer(ok=True, lines=[done, *causes])
-    return Answer(ok=True, lines=["This has no effect: no `request --until` keeps this machine.", *causes])
+        return CommandReply(ok=True, lines=[done, *causes])
+    return CommandReply(
+        ok=True, lines=["This has no effect: no `request --until` keeps this machine.", *causes]
+    )
 
 
 def _about_the_loan(loan: Loan, zone: tzinfo | None) -> list[str]:

@@ -20,7 +20,7 @@ BUSY: Final = reason_of_trigger(duties.LOAD, "busy")
 
 
 @attrs.frozen
-class Usage:
+class ProcessorUsage:
     """The recent processor time of the owner's groups, in seconds.
 
     Attributes:
@@ -32,14 +32,14 @@ class Usage:
     counters: Mapping[str, float] = attrs.Factory(dict)
     totals: tuple[tuple[float, float], ...] = ()
 
-    def after(self, now: float, counters: Mapping[str, float]) -> "Usage":
+    def after(self, now: float, counters: Mapping[str, float]) -> "ProcessorUsage":
         """Return the usage with another reading. A group that is new, or made anew, counts from now on."""
         if self.totals and now - self.totals[-1][0] > WINDOW:
-            return Usage().after(now, counters)  # a suspend would dilute the next window
+            return ProcessorUsage().after(now, counters)  # a suspend would dilute the next window
         used = sum(max(0.0, it - self.counters.get(group, it)) for group, it in counters.items())
         totals = (*self.totals, (now, used + (self.totals[-1][1] if self.totals else 0.0)))
         older = sum(at <= now - WINDOW for at, _ in totals)
-        return Usage(counters, totals[max(0, older - 1) :])
+        return ProcessorUsage(counters, totals[max(0, older - 1) :])
 
     @property
     def seconds(self) -> float:

@@ -11,7 +11,7 @@ from fivespot.core.agent.owner.presence import needed_absence
 from fivespot.core.agent.owner.sessions import Session, sign_at
 from fivespot.core.agent.owner.sleep import Sleep, lock_end
 from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, WAKE_UP
-from fivespot.core.protocol.request import Cause
+from fivespot.core.protocol.request import RequestCause
 from fivespot.core.text import counted
 
 GNOME: Final = "gnome-shell"
@@ -122,7 +122,7 @@ def _of_owner(desk: Desk) -> Iterator[str]:
         return
     if node.is_kept(desk.now):
         yield "the owner keeps this host, so it is not lent; `5spot-agent request --cancel` ends that"
-    elif node.hold is not None and not (node.hold is Cause.PRESENCE and desk.waits):
+    elif node.hold is not None and not (node.hold is RequestCause.PRESENCE and desk.waits):
         yield "this host was taken back, so it is not lent; `5spot reclaim status` says until when"
     if desk.waits:
         for entry in desk.matches:

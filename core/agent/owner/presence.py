@@ -12,7 +12,7 @@ import attrs
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.protocol.duties import AWAY_FOR
-from fivespot.core.protocol.heartbeat import NO_WORDS, Answer, Heartbeat, of_duty
+from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, OwnerReport, of_duty
 
 LEAST_ABSENCE: Final = 10
 """Seconds. A shorter `awayFor` counts as this, so that a restless program cannot flood the API server."""
@@ -76,5 +76,6 @@ def needed_absence(away_for: int) -> int:
 def answer(*, away: bool, lock_unreported: bool = False) -> Heartbeat:
     """Return the part of a heartbeat that answers the controller's question."""
     return of_duty(
-        AWAY_FOR, answer=Answer.AWAY if away else Answer.LOCK_UNREPORTED if lock_unreported else None
+        AWAY_FOR,
+        answer=OwnerReport.AWAY if away else OwnerReport.LOCK_UNREPORTED if lock_unreported else None,
     )

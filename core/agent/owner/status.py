@@ -15,7 +15,7 @@ from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.names import AGENT_PROGRAM
 from fivespot.core.protocol.duties import Trigger
 from fivespot.core.protocol.pods import ClosedPods
-from fivespot.core.protocol.request import Cause, cause_in
+from fivespot.core.protocol.request import RequestCause, cause_in
 from fivespot.core.text import counted, one_line
 
 LAST_RESORT: Final = (
@@ -115,12 +115,12 @@ class Loan:
         return self.node is not None and self.node.is_kept(self.at)
 
     @property
-    def hold(self) -> Cause | None:
+    def hold(self) -> RequestCause | None:
         """The cause of the hold, also of one that is yet to begin. That of a keep is no cause of its own."""
         if (node := self.node) is None:
             return None
         cause = cause_in(node.reason) if node.requested and node.lent_since else node.hold
-        return None if cause is Cause.KEEPING else cause
+        return None if cause is RequestCause.KEEPING else cause
 
     @property
     def is_settled(self) -> bool:
@@ -299,7 +299,7 @@ def other_causes(loan: Loan) -> list[str]:
     wait = f"The cluster waits until you have been away for {node.away_for.text}"
     sign = next((it for it in Sign if it in loan.signs), None)
     # An absence ends the hold of a program or a trigger, and no other cause.
-    if loan.is_kept or loan.waiting_until or loan.hold is Cause.BY_HAND or not node.is_asked(loan.at):
+    if loan.is_kept or loan.waiting_until or loan.hold is RequestCause.BY_HAND or not node.is_asked(loan.at):
         return [*held, f"{wait}{f': {sign.value}' if sign else ''}."]
     if sign is not None:
         return [f"{wait}: {sign.value}.", *held]

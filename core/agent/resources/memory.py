@@ -29,7 +29,7 @@ _ZRAM: Final = re.compile(r"^\S*/(zram\d+)\S*\s+partition\s", re.MULTILINE)
 
 
 @attrs.frozen
-class Usage:
+class MemoryUsage:
     """The memory of the host, or of a control group."""
 
     held: int
@@ -50,7 +50,7 @@ class Room:
     """Memory that the pods share with others: the host's, or that of a limited group above the pods."""
 
     size: int
-    usage: Usage
+    usage: MemoryUsage
     has_swap: bool = False
     slow_cache: int = 0
     """The cache of ZFS and the GPU's free pages. They are not held, but shrink slowly."""
@@ -75,11 +75,11 @@ class Room:
         """What programs can get at once, without swap."""
         return self.size - self.usage.held - self.slow_cache
 
-    def spare(self, pods: Usage) -> int:
+    def spare(self, pods: MemoryUsage) -> int:
         """Return what is available, less the reserve and what the others have in swap; maybe negative."""
         return self.size - self.usage.held - self._to_swap_in(pods) - self.reserve
 
-    def _to_swap_in(self, pods: Usage) -> int:
+    def _to_swap_in(self, pods: MemoryUsage) -> int:
         """Return what the others' swapped pages would take, less the share of the pool that they would free.
 
         zram does not tell whose pages it has. So those of the pods count as in the pool, and not on a disk.
@@ -101,14 +101,14 @@ class RecentUse:
         """The largest size."""
         return self.readings[0][1] if self.readings else 0
 
-    def after(self, pods: Usage, now: float) -> "RecentUse":
+    def after(self, pods: MemoryUsage, now: float) -> "RecentUse":
         """Return this with a new reading."""
         used = pods.held + pods.active
         larger = ((at, size) for at, size in self.readings if size > used and now - at < _KUBELET_LAG)
         return RecentUse((*larger, (now, used)))
 
 
-def pods_limit(room: Room, pods: Usage, current: int | None, peak: int = 0) -> int:
+def pods_limit(room: Room, pods: MemoryUsage, current: int | None, peak: int = 0) -> int:
     """Return the limit for the group of all pods. After a small change, this is still the current limit.
 
     It only stops pods that grow faster than they are read. At this limit, the kernel would end the pods of
@@ -120,7 +120,7 @@ def pods_limit(room: Room, pods: Usage, current: int | None, peak: int = 0) -> i
     return current if current is not None and is_near and _is_marked(current) else limit_below(wanted)
 
 
-def pause(room: Room, pods: Usage) -> float:
+def pause(room: Room, pods: MemoryUsage) -> float:
     """Return the seconds in which the memory cannot run out; infinite if the pods have nothing to give."""
     spare = max(room.spare(pods), 0)
     if pods.held + spare <= room.floor:
@@ -128,7 +128,7 @@ def pause(room: Room, pods: Usage) -> float:
     return max(min(room.available, spare + room.reserve) / _FASTEST_GROWTH, SHORTEST_PAUSE)
 
 
-def bans_swap(room: Room, pods: Usage) -> bool:
+def bans_swap(room: Room, pods: MemoryUsage) -> bool:
     """Whether to keep the owner's programs out of swap. The kernel would rather swap them than drop cache.
 
     The ban ends before the memory does, and if nobody watches it closely: swap must save a program then.
@@ -138,7 +138,7 @@ def bans_swap(room: Room, pods: Usage) -> bool:
 
 def has_moved(before: Room, now: Room) -> bool:
     """Whether so much memory was taken or freed that the limits must be computed again."""
-    return abs(now.spare(Usage(0)) - before.spare(Usage(0))) > before.reserve // 16
+    return abs(now.spare(MemoryUsage(0)) - before.spare(MemoryUsage(0))) > before.reserve // 16
 
 
 def limit_changes(current: Values, originals: Values, wanted: Values) -> Changes:
@@ -201,7 +201,7 @@ def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Roo
     arc = max(number(arcstats, "size ", 1) - number(arcstats, "c_min ", 1), 0)
     cache = min(arc + size("GPUReclaim"), used)
     swapped = max(swap - size("SwapFree") - size("SwapCached"), 0)
-    return Room(total, Usage(used - cache, swapped, pool=pool, in_pool=in_pool), swap > 0, cache)
+    return Room(total, MemoryUsage(used - cache, swapped, pool=pool, in_pool=in_pool), swap > 0, cache)
 
 
 def zram_swaps(swaps: str) -> list[str]:
@@ -209,7 +209,7 @@ def zram_swaps(swaps: str) -> list[str]:
     return _ZRAM.findall(swaps)
 
 
-def group_usage(used: int, stat: str, in_swap: int = 0) -> Usage:
+def group_usage(used: int, stat: str, in_swap: int = 0) -> MemoryUsage:
     """Return the usage of a group, from its charged bytes, its memory.stat, and v2's memory.swap.current."""
     prefix = "total_" if "\ntotal_" in stat else ""
     names = ("active_file", "inactive_file", "swap", "swapcached", "shmem")
@@ -217,7 +217,7 @@ def group_usage(used: int, stat: str, in_swap: int = 0) -> Usage:
     active += number(stat, "slab_reclaimable ")
     held, swapped = max(used - active - inactive, 0), swap or max(in_swap - cached, 0)
     # cgroup v2 charges a group for its share of zswap. No group is charged for zram.
-    return Usage(held, swapped, active, shared, number(stat, "zswap "), number(stat, "zswapped "))
+    return MemoryUsage(held, swapped, active, shared, number(stat, "zswap "), number(stat, "zswapped "))
 
 
 def number(text: str, label: str, column: int = 0) -> int:

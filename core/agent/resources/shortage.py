@@ -9,7 +9,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.agent.resources.memory import Room, Usage, limit_below
+from fivespot.core.agent.resources.memory import MemoryUsage, Room, limit_below
 
 _LASTS: Final = 300.0
 """For how long a limited pod stays named, and its successor is kept away, as by the kubelet's pressure."""
@@ -29,13 +29,18 @@ class Shortage:
     """When it ends in any case."""
 
 
-def is_tight(room: Room, pods: Usage, before: Shortage) -> bool:
+def is_tight(room: Room, pods: MemoryUsage, before: Shortage) -> bool:
     """Whether the size of each pod matters. If not, `give_way` needs none."""
     return room.spare(pods) - room.margin < max(before.needed, room.floor)
 
 
 def give_way(
-    room: Room, pods: Usage, sizes: Mapping[str, int], own: Collection[str], before: Shortage, now: float
+    room: Room,
+    pods: MemoryUsage,
+    sizes: Mapping[str, int],
+    own: Collection[str],
+    before: Shortage,
+    now: float,
 ) -> tuple[dict[str, int], Shortage]:
     """Return the limits for single pods by their uids, and the new shortage.
 

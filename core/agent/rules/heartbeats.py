@@ -12,7 +12,7 @@ from fivespot.core.agent.rules.keeps import undelivered_end
 from fivespot.core.agent.rules.scans import scan_result
 from fivespot.core.agent.rules.triggers import trigger_states
 from fivespot.core.agent.rules.watch import presence_now
-from fivespot.core.agent.state import AgentState, Clocks, Step
+from fivespot.core.agent.state import AgentState, Clocks, StepResult
 from fivespot.core.protocol.heartbeat import RENEW_AFTER, Heartbeat, of_duty, of_words
 
 _NO_SCAN: Final = Heartbeat(digest="none")
@@ -20,14 +20,14 @@ _LOAN_FOLLOWS: Final = 5.0
 """Seconds after the answer that the owner is away in which a loan will probably begin."""
 
 
-def on_shortage_read(state: AgentState, event: ShortageRead, _clocks: Clocks) -> Step:
+def on_shortage_read(state: AgentState, event: ShortageRead, _clocks: Clocks) -> StepResult:
     """Take the words of `owner-first`."""
-    return Step(evolve(state, heartbeats=evolve(state.heartbeats, shortage=event.words)))
+    return StepResult(evolve(state, heartbeats=evolve(state.heartbeats, shortage=event.words)))
 
 
-def on_scan_finished(state: AgentState, _event: ScanFinished, _clocks: Clocks) -> Step:
+def on_scan_finished(state: AgentState, _event: ScanFinished, _clocks: Clocks) -> StepResult:
     """Let the next heartbeat be news. A new loan waits for one, although it may equal the last."""
-    return Step(evolve(state, heartbeats=evolve(state.heartbeats, tried=None)))
+    return StepResult(evolve(state, heartbeats=evolve(state.heartbeats, tried=None)))
 
 
 def due_write(state: AgentState, clocks: Clocks) -> WriteHeartbeat | None:

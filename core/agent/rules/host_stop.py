@@ -12,7 +12,7 @@ from fivespot.core.agent.events import DelayLockAnswered, StopAnnounced, StopEnd
 from fivespot.core.agent.owner.waking import SuspendAlarm, alarm_at_suspend
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.rules.watch import restart_absence
-from fivespot.core.agent.state import AgentState, Clocks, Step, with_urgent_sync
+from fivespot.core.agent.state import AgentState, Clocks, StepResult, with_urgent_sync
 from fivespot.core.protocol.pods import ClosedPods
 
 _RETRY: Final = 60.0
@@ -21,10 +21,10 @@ _STOP_TIMEOUT: Final = 120.0
 """Seconds after the delay. If the agent still runs then, it has missed the end of the stop."""
 
 
-def on_stop_announced(state: AgentState, event: StopAnnounced, clocks: Clocks) -> Step:
+def on_stop_announced(state: AgentState, event: StopAnnounced, clocks: Clocks) -> StepResult:
     """Begin the stop. A loan must not begin meanwhile, so the absence ends."""
     if state.is_stopping:
-        return Step(state)
+        return StepResult(state)
     alarm = SuspendAlarm(None, state.stop.alarm.window_end)
     if event.is_sleep:
         alarm = alarm_at_suspend(
@@ -32,43 +32,45 @@ def on_stop_announced(state: AgentState, event: StopAnnounced, clocks: Clocks) -
         )
     state = evolve(restart_absence(state), stop=evolve(state.stop, announced_at=clocks, alarm=alarm))
     log = Log("info", f"the host is about to {'sleep' if event.is_sleep else 'shut down'}")
-    return Step(with_urgent_sync(state), (log,))
+    return StepResult(with_urgent_sync(state), (log,))
 
 
-def on_stop_ended(state: AgentState, _event: StopEnded, _clocks: Clocks) -> Step:
+def on_stop_ended(state: AgentState, _event: StopEnded, _clocks: Clocks) -> StepResult:
     """End the stop. logind has refused each new lock until now."""
-    return Step(evolve(state, stop=evolve(state.stop, announced_at=None, retry_at=0.0)))
+    return StepResult(evolve(state, stop=evolve(state.stop, announced_at=None, retry_at=0.0)))
 
 
-def on_signals_lost(state: AgentState, _event: StopSignalsLost, clocks: Clocks) -> Step:
+def on_signals_lost(state: AgentState, _event: StopSignalsLost, clocks: Clocks) -> StepResult:
     """Give up the lock for a while. Without the signals, it would only make the owner wait."""
-    return Step(evolve(state, stop=evolve(state.stop, retry_at=clocks.uptime + _RETRY)))
+    return StepResult(evolve(state, stop=evolve(state.stop, retry_at=clocks.uptime + _RETRY)))
 
 
-def on_lock_answered(state: AgentState, event: DelayLockAnswered, clocks: Clocks) -> Step:
+def on_lock_answered(state: AgentState, event: DelayLockAnswered, clocks: Clocks) -> StepResult:
     """Record the answer. A refusal is no fault of the agent: a server may have no logind."""
     stop = evolve(state.stop, in_flight=False, problem=event.problem)
     if not event.problem:
-        return Step(evolve(state, stop=stop))
+        return StepResult(evolve(state, stop=stop))
     log = Log("warning", f"a suspend or a shutdown will not wait for the pods: {event.problem}")
     stop = evolve(stop, has_lock=False, retry_at=clocks.uptime + _RETRY)
-    return Step(evolve(state, stop=stop), () if event.problem == state.stop.problem else (log,))
+    return StepResult(evolve(state, stop=stop), () if event.problem == state.stop.problem else (log,))
 
 
-def plan(state: AgentState, clocks: Clocks) -> Step:
+def plan(state: AgentState, clocks: Clocks) -> StepResult:
     """Hold the lock while a stop would need the agent. After the signal, end it as soon as possible."""
     stop = state.stop
     if stop.in_flight or state.settings.once:
-        return Step(state)
+        return StepResult(state)
     if stop.announced_at is None:
         held = _needs_lock(state) and clocks.uptime >= stop.retry_at
-        return Step(state) if held == stop.has_lock else _set_lock(state, held=held)
+        return StepResult(state) if held == stop.has_lock else _set_lock(state, held=held)
     time_left = stop.announced_at.awake + state.settings.stop_delay - clocks.awake
     if not stop.has_lock:
-        return on_stop_ended(state, StopEnded(), clocks) if time_left < -_STOP_TIMEOUT else Step(state)
+        return on_stop_ended(state, StopEnded(), clocks) if time_left < -_STOP_TIMEOUT else StepResult(state)
     if time_left > 0 and (_may_have_pods(state) or (state.timer and state.timer.in_flight)):
         # While a call hangs, the sync asks for no tick.
-        return Step(state, () if state.sync.call is None else (ScheduleTick(clocks.uptime + time_left),))
+        return StepResult(
+            state, () if state.sync.call is None else (ScheduleTick(clocks.uptime + time_left),)
+        )
     if not _may_have_pods(state):
         return _set_lock(state, held=False)
     log = Log("warning", "the host stops, although the end of its pods is not confirmed")
@@ -97,5 +99,7 @@ def _may_have_pods(state: AgentState) -> bool:
     return _is_lent(state) or (state.node is not None and state.node.pods is ClosedPods.ENDING)
 
 
-def _set_lock(state: AgentState, *, held: bool) -> Step:
-    return Step(evolve(state, stop=evolve(state.stop, has_lock=held, in_flight=True)), (SetDelayLock(held),))
+def _set_lock(state: AgentState, *, held: bool) -> StepResult:
+    return StepResult(
+        evolve(state, stop=evolve(state.stop, has_lock=held, in_flight=True)), (SetDelayLock(held),)
+    )

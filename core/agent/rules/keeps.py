@@ -5,15 +5,15 @@ from datetime import datetime
 from attrs import evolve
 
 from fivespot.core.agent.actions import Log, SetProblem, WriteKeep
-from fivespot.core.agent.events import CallFailed, Failure, KeepRequested
+from fivespot.core.agent.events import CallFailed, CallFailure, KeepRequested
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.authors import ends_after, overruling_author
 from fivespot.core.agent.owner.keeping import REFUSED_FOR_GOOD, keep_of, keep_on
-from fivespot.core.agent.state import AgentState, Clocks, Step, with_urgent_sync
+from fivespot.core.agent.state import AgentState, Clocks, StepResult, with_urgent_sync
 from fivespot.core.instant import format_instant
 
 
-def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -> Step:
+def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -> StepResult:
     """Take a user's new end, as far as it shortens no other user's, and log it."""
     keep = state.keeping.keep
     uid = event.asker.uid
@@ -30,7 +30,7 @@ def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -
         verb = "changed only the user's own end by" if uid in before else "refused"
         log = Log("warning", f"{verb} `request {option}`: {why}", (("uid", uid),))
     state = evolve(state, keeping=evolve(state.keeping, keep=keep, overruled_by=author))
-    return Step(with_urgent_sync(state), (log,))
+    return StepResult(with_urgent_sync(state), (log,))
 
 
 def undelivered_end(state: AgentState, clocks: Clocks) -> datetime | None:
@@ -65,12 +65,12 @@ def due_write(state: AgentState, clocks: Clocks) -> WriteKeep | None:
     return WriteKeep(node, keep, until, clocks.now)
 
 
-def follow_node(state: AgentState, clocks: Clocks, written: WriteKeep | None = None) -> Step:
+def follow_node(state: AgentState, clocks: Clocks, written: WriteKeep | None = None) -> StepResult:
     """Take over the keep of a Node that needs no write, or has just got one."""
     node = state.node
     keeping = state.keeping
     if node is None:
-        return Step(state)
+        return StepResult(state)
     keep = keeping.keep
     until = undelivered_end(state, clocks)
     has_plain_node = keeping.has_plain_node or node.is_plain
@@ -81,14 +81,18 @@ def follow_node(state: AgentState, clocks: Clocks, written: WriteKeep | None = N
     if (node.is_plain or is_void) and not changed_meanwhile:
         keep = keep_on(node, keep, written=until is not None)
     followed = evolve(keeping, keep=keep, has_plain_node=has_plain_node, has_failed=False, refusals=0)
-    return Step(evolve(state, keeping=followed), (SetProblem("keep", ""),) if keeping.has_failed else ())
+    return StepResult(
+        evolve(state, keeping=followed), (SetProblem("keep", ""),) if keeping.has_failed else ()
+    )
 
 
-def record_failure(state: AgentState, event: CallFailed) -> Step:
+def record_failure(state: AgentState, event: CallFailed) -> StepResult:
     """Count a write that has failed."""
-    refusals = state.keeping.refusals + 1 if event.failure is Failure.REFUSED else 0
+    refusals = state.keeping.refusals + 1 if event.failure is CallFailure.REFUSED else 0
     problem = SetProblem("keep", f"`request --until` was not written: {event.message}")
-    return Step(evolve(state, keeping=evolve(state.keeping, has_failed=True, refusals=refusals)), (problem,))
+    return StepResult(
+        evolve(state, keeping=evolve(state.keeping, has_failed=True, refusals=refusals)), (problem,)
+    )
 
 
 def needs_retry(state: AgentState) -> bool:

@@ -12,7 +12,7 @@ from attrs import evolve
 from fivespot.core.agent.actions import Exit, FindKubernetes, Log
 from fivespot.core.agent.events import HostChecked, KubernetesSearched
 from fivespot.core.agent.rules.watch import hangs, stalled_for
-from fivespot.core.agent.state import AgentState, Clocks, Lifetime, Step, with_urgent_sync
+from fivespot.core.agent.state import AgentState, Clocks, Lifetime, StepResult, with_urgent_sync
 
 _HANG_TIMEOUT: Final = 30
 """Seconds without progress of the watcher after which the agent ends, to be started again."""
@@ -24,25 +24,27 @@ _SEARCH_INTERVAL: Final = 5.0
 """Seconds between two searches while the agent waits for Kubernetes to end."""
 
 
-def plan(state: AgentState, clocks: Clocks) -> Step:
+def plan(state: AgentState, clocks: Clocks) -> StepResult:
     """End an agent that hangs. It first delivers the matches that wait."""
     lifetime = state.lifetime
     seen_at = lifetime.hang_seen_at
     if not hangs(state, clocks) or state.settings.dry_run or state.settings.once:
-        return Step(state if seen_at is None else evolve(state, lifetime=evolve(lifetime, hang_seen_at=None)))
+        return StepResult(
+            state if seen_at is None else evolve(state, lifetime=evolve(lifetime, hang_seen_at=None))
+        )
     if seen_at is None:
-        return Step(evolve(state, lifetime=evolve(lifetime, hang_seen_at=clocks.awake)))
+        return StepResult(evolve(state, lifetime=evolve(lifetime, hang_seen_at=clocks.awake)))
     is_certain = stalled_for(state, clocks) > _HANG_TIMEOUT and clocks.awake - seen_at >= _RESUME_TIMEOUT
     if not is_certain or state.requests.waiting:
-        return Step(state)
+        return StepResult(state)
     text = f"a read has hung for {_HANG_TIMEOUT} seconds, so the agent ends; check the host's network mounts"
     return _exit(state, Log("error", text), is_removed=False)
 
 
-def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> Step:
+def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> StepResult:
     """End an agent without its label. If its host may have left, search for Kubernetes."""
     if not (state.settings.while_labelled or state.settings.while_exists):
-        return Step(state)
+        return StepResult(state)
     lifetime = _observed(state, event, clocks)
     state = evolve(state, lifetime=lifetime)
     node = state.known.node
@@ -58,16 +60,16 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
         )
     if _why_left(state, clocks):
         if clocks.uptime < lifetime.search_at:
-            return Step(state)
+            return StepResult(state)
         state = evolve(state, lifetime=evolve(lifetime, search_at=math.inf))
-        return Step(with_urgent_sync(state), (FindKubernetes(),))
+        return StepResult(with_urgent_sync(state), (FindKubernetes(),))
     if not lifetime.awaited_pid:
-        return Step(state)
+        return StepResult(state)
     log = Log("info", "the host is in its cluster again; the agent stays installed")
-    return Step(evolve(state, lifetime=evolve(lifetime, awaited_pid=0)), (log,))
+    return StepResult(evolve(state, lifetime=evolve(lifetime, awaited_pid=0)), (log,))
 
 
-def on_kubernetes_searched(state: AgentState, event: KubernetesSearched, clocks: Clocks) -> Step:
+def on_kubernetes_searched(state: AgentState, event: KubernetesSearched, clocks: Clocks) -> StepResult:
     """End the agent of a host that has left."""
     state = evolve(state, lifetime=evolve(state.lifetime, search_at=clocks.uptime + _SEARCH_INTERVAL))
     why = _why_left(state, clocks)
@@ -76,10 +78,10 @@ def on_kubernetes_searched(state: AgentState, event: KubernetesSearched, clocks:
             state, Log("info", f"{why}, and no kubelet or pod runs; the agent ends"), is_removed=True
         )
     if not why or event.pid == state.lifetime.awaited_pid:
-        return Step(state)
+        return StepResult(state)
     text = f"{why}; the agent stays until the kubelet and all pods have ended"
     log = Log("warning", text, (("pid", event.pid), ("comm", event.comm)))
-    return Step(evolve(state, lifetime=evolve(state.lifetime, awaited_pid=event.pid)), (log,))
+    return StepResult(evolve(state, lifetime=evolve(state.lifetime, awaited_pid=event.pid)), (log,))
 
 
 def _observed(state: AgentState, event: HostChecked, clocks: Clocks) -> Lifetime:
@@ -102,7 +104,7 @@ def _why_left(state: AgentState, clocks: Clocks) -> str:
     return ""
 
 
-def _exit(state: AgentState, log: Log, *, is_removed: bool) -> Step:
+def _exit(state: AgentState, log: Log, *, is_removed: bool) -> StepResult:
     if state.lifetime.has_ended:
-        return Step(state)
-    return Step(evolve(state, lifetime=evolve(state.lifetime, has_ended=True)), (log, Exit(is_removed)))
+        return StepResult(state)
+    return StepResult(evolve(state, lifetime=evolve(state.lifetime, has_ended=True)), (log, Exit(is_removed)))

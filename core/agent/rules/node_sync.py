@@ -20,11 +20,11 @@ from fivespot.core.agent.actions import (
     WriteKeep,
     WriteRequest,
 )
-from fivespot.core.agent.events import CallFailed, Failure, NodeMissing, NodeRead, StatusAsked
+from fivespot.core.agent.events import CallFailed, CallFailure, NodeMissing, NodeRead, StatusAsked
 from fivespot.core.agent.node import identity_problem
 from fivespot.core.agent.owner.delivery import awaits_kubelet
 from fivespot.core.agent.rules import heartbeats, host_stop, keeps, requests
-from fivespot.core.agent.state import AgentState, Clocks, KnownNode, Step, with_urgent_sync
+from fivespot.core.agent.state import AgentState, Clocks, KnownNode, StepResult, with_urgent_sync
 from fivespot.core.retry import doubling_delay
 
 _SYNC_INTERVAL: Final = 10.0
@@ -42,39 +42,39 @@ _IDLE_PAUSE: Final = 1.0
 """The same on a closed Node, whose owner works all day."""
 
 
-def plan(state: AgentState, clocks: Clocks) -> Step:
+def plan(state: AgentState, clocks: Clocks) -> StepResult:
     """Begin a sync if one is due, or else ask for a tick at its time."""
     sync = state.sync
     if sync.call is not None or state.settings.dry_run:
-        return Step(state)
+        return StepResult(state)
     is_urgent = sync.is_urgent or heartbeats.has_news(state, clocks)
     at = sync.not_before if is_urgent else max(sync.not_before, sync.due_at)
     if clocks.uptime >= at:
         return _begin(state, clocks)
     if at == sync.tick_at:
-        return Step(state)
-    return Step(evolve(state, sync=evolve(sync, tick_at=at)), (ScheduleTick(at),))
+        return StepResult(state)
+    return StepResult(evolve(state, sync=evolve(sync, tick_at=at)), (ScheduleTick(at),))
 
 
-def on_status_asked(state: AgentState, _event: StatusAsked, _clocks: Clocks) -> Step:
+def on_status_asked(state: AgentState, _event: StatusAsked, _clocks: Clocks) -> StepResult:
     """Read the Node for a user."""
-    return Step(with_urgent_sync(state))
+    return StepResult(with_urgent_sync(state))
 
 
-def remember_node(state: AgentState, event: NodeRead, _clocks: Clocks) -> Step:
+def remember_node(state: AgentState, event: NodeRead, _clocks: Clocks) -> StepResult:
     """Take the Node of a response. The last error stays until the sync has succeeded as a whole."""
     host = state.settings.host
     mismatch = "" if host is None else identity_problem(event.name, host, event.node.identity)
     known = KnownNode(name=event.name, node=event.node, mismatch=mismatch, error=state.known.error)
-    return Step(evolve(state, known=known))
+    return StepResult(evolve(state, known=known))
 
 
-def on_call_succeeded(state: AgentState, _event: NodeRead, clocks: Clocks) -> Step:
+def on_call_succeeded(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepResult:
     """Go on with the next stage."""
     match state.sync.call:
         case WriteHeartbeat() as write:
             state = heartbeats.record_write(state, write, clocks)
-            return Step(_rest(state, clocks), (SetProblem("heartbeat", ""),))
+            return StepResult(_rest(state, clocks), (SetProblem("heartbeat", ""),))
         case WriteRequest():
             return _succeed(state, clocks)
         case WriteKeep() as written:
@@ -86,9 +86,9 @@ def on_call_succeeded(state: AgentState, _event: NodeRead, clocks: Clocks) -> St
     return (_request(state, clocks) or _succeed(state, clocks)).after(*actions)
 
 
-def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> Step:
+def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> StepResult:
     """End the sync, unless a later stage can still succeed."""
-    is_conflict = event.failure is Failure.CONFLICT
+    is_conflict = event.failure is CallFailure.CONFLICT
     match state.sync.call:
         case WriteRequest(is_cached=True) if is_conflict:
             return _call(state, ReadNode())
@@ -97,10 +97,10 @@ def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> Step
             return (_request(state, clocks) or _succeed(state, clocks)).after(*actions)
         case WriteHeartbeat() if is_conflict:
             # The Node stays closed until it has the heartbeat, so do not wait for the next regular sync.
-            return Step(with_urgent_sync(_rest(_paused(state, clocks, _PAUSE), clocks)))
+            return StepResult(with_urgent_sync(_rest(_paused(state, clocks, _PAUSE), clocks)))
         case WriteHeartbeat():
             problem = SetProblem("heartbeat", f"the heartbeat was not written: {event.message}", "warning")
-            return Step(_rest(state, clocks), (problem,))
+            return StepResult(_rest(state, clocks), (problem,))
     # After a conflict, the answer to a user waits for the retry.
     fresh_as_of = state.sync.fresh_as_of if is_conflict else state.sync.begun_at
     state = evolve(
@@ -108,10 +108,10 @@ def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> Step
         known=evolve(state.known, name=event.name, error=event.message),
         sync=evolve(state.sync, online_since=None, fresh_as_of=fresh_as_of),
     )
-    return Step(_end(state, clocks, needs_retry=True), (SetProblem("node", event.message),))
+    return StepResult(_end(state, clocks, needs_retry=True), (SetProblem("node", event.message),))
 
 
-def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> Step:
+def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> StepResult:
     """Forget the Node, and the matches for it."""
     why = event.not_joined or f"there is no Node {event.name}; if it has another name, set --node-name"
     is_deleted = state.known.is_deleted or not event.not_joined
@@ -121,10 +121,10 @@ def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> St
         sync=evolve(state.sync, fresh_as_of=state.sync.begun_at),
     )
     problem = SetProblem("node", why, "info" if event.not_joined else "error")
-    return Step(_end(state, clocks, needs_retry=False), (problem,))
+    return StepResult(_end(state, clocks, needs_retry=False), (problem,))
 
 
-def _begin(state: AgentState, clocks: Clocks) -> Step:
+def _begin(state: AgentState, clocks: Clocks) -> StepResult:
     sync = evolve(state.sync, begun_at=clocks.uptime, matches=state.requests.waiting, is_urgent=False)
     state = evolve(state, sync=sync)
     if state.known.problem or keeps.undelivered_end(state, clocks) is not None:
@@ -133,11 +133,11 @@ def _begin(state: AgentState, clocks: Clocks) -> Step:
     return _request(state, clocks, is_cached=True) or _call(state, ReadNode())
 
 
-def _call(state: AgentState, call: NodeCall) -> Step:
-    return Step(evolve(state, sync=evolve(state.sync, call=call)), (call,))
+def _call(state: AgentState, call: NodeCall) -> StepResult:
+    return StepResult(evolve(state, sync=evolve(state.sync, call=call)), (call,))
 
 
-def _request(state: AgentState, clocks: Clocks, *, is_cached: bool = False) -> Step | None:
+def _request(state: AgentState, clocks: Clocks, *, is_cached: bool = False) -> StepResult | None:
     """Return the step that writes the request; None if none is due."""
     node = state.node
     match = requests.due_request(state, clocks)
@@ -147,7 +147,7 @@ def _request(state: AgentState, clocks: Clocks, *, is_cached: bool = False) -> S
     return _call(state, WriteRequest(node, match, is_cached))
 
 
-def _succeed(state: AgentState, clocks: Clocks) -> Step:
+def _succeed(state: AgentState, clocks: Clocks) -> StepResult:
     """End a sync in which the Node has got its request, or needs none. Only the heartbeat follows."""
     sync = state.sync
     online_since = clocks.uptime if sync.online_since is None else sync.online_since
@@ -163,7 +163,7 @@ def _succeed(state: AgentState, clocks: Clocks) -> Step:
     problem = SetProblem("node", state.known.mismatch)
     write = heartbeats.due_write(state, clocks)
     if write is None:
-        return Step(state, (problem,))
+        return StepResult(state, (problem,))
     state = evolve(state, heartbeats=evolve(state.heartbeats, tried=write.heartbeat))
     return _call(state, write).after(problem)
 

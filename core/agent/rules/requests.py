@@ -9,54 +9,54 @@ from fivespot.core.agent.owner.keeping import with_keeping
 from fivespot.core.agent.rules.keeps import undelivered_end
 from fivespot.core.agent.rules.triggers import needs_sessions, trigger_states
 from fivespot.core.agent.rules.watch import restart_absence
-from fivespot.core.agent.state import AgentState, Clocks, Step, with_urgent_sync
+from fivespot.core.agent.state import AgentState, Clocks, StepResult, with_urgent_sync
 from fivespot.core.protocol.request import KEEP_REASON
 
 
-def on_matched(state: AgentState, event: Matched, clocks: Clocks) -> Step:
+def on_matched(state: AgentState, event: Matched, clocks: Clocks) -> StepResult:
     """Request the host for a program. It may end before the next check."""
-    return Step(_with_match(restart_absence(state), event.reason, clocks, event.executable))
+    return StepResult(_with_match(restart_absence(state), event.reason, clocks, event.executable))
 
 
-def on_unlocked(state: AgentState, event: Unlocked, clocks: Clocks) -> Step:
+def on_unlocked(state: AgentState, event: Unlocked, clocks: Clocks) -> StepResult:
     """Request the host for an unlock, if the list still asks for that."""
     if not needs_sessions(state):
-        return Step(state)
+        return StepResult(state)
     state = _with_match(restart_absence(state), event.reason, clocks)
-    return Step(state, (Log("info", event.reason, matches=1),))
+    return StepResult(state, (Log("info", event.reason, matches=1),))
 
 
-def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> Step:
+def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> StepResult:
     """Request the host if pods may run and a trigger shows the owner, such as an unlocked desktop."""
     if state.is_armed and not state.requests.waiting:
         for trigger in trigger_states(state).values():
             if trigger.lasting_reason:
-                return Step(_with_match(state, trigger.lasting_reason, clocks))
-    return Step(state)
+                return StepResult(_with_match(state, trigger.lasting_reason, clocks))
+    return StepResult(state)
 
 
-def on_host_requested(state: AgentState, event: HostRequested, clocks: Clocks) -> Step:
+def on_host_requested(state: AgentState, event: HostRequested, clocks: Clocks) -> StepResult:
     """Request the host for `5spot-agent request`."""
     state = evolve(state, requests=evolve(state.requests, by_hand_at=clocks.now))
-    return Step(_with_match(state, f"owner-request: uid {event.uid}", clocks))
+    return StepResult(_with_match(state, f"owner-request: uid {event.uid}", clocks))
 
 
-def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -> Step:
+def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -> StepResult:
     """Request the host for `request --until`. A Node of Cluster API cannot be kept, but it is given back."""
-    return Step(_with_match(state, KEEP_REASON, clocks) if clocks.now < event.until else state)
+    return StepResult(_with_match(state, KEEP_REASON, clocks) if clocks.now < event.until else state)
 
 
-def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> Step:
+def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResult:
     """Log a request that has arrived, also if the response to its write was lost."""
     sent = state.requests.sent
     if sent is None:
-        return Step(state)
+        return StepResult(state)
     requests = evolve(state.requests, sent=None)
     if not event.node.requested or event.node.reason != sent.reason:
-        return Step(evolve(state, requests=requests))
+        return StepResult(evolve(state, requests=requests))
     fields = (("node", event.name), ("exe", sent.executable))
     log = Log("info", f"requested the machine back: {sent.reason}", fields, requests=1)
-    return Step(evolve(state, requests=evolve(requests, shown=sent, written_at=clocks.uptime)), (log,))
+    return StepResult(evolve(state, requests=evolve(requests, shown=sent, written_at=clocks.uptime)), (log,))
 
 
 def expects_request(state: AgentState) -> bool:

@@ -16,7 +16,7 @@ from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.node_list import SOURCE, parse_listed
 from fivespot.core.agent.events import ConfigRead, ExecsLost, HostChecked, NodeMissing, NodeRead, ScanFinished
 from fivespot.core.agent.rules.watch import restart_absence
-from fivespot.core.agent.state import AgentState, Clocks, Step
+from fivespot.core.agent.state import AgentState, Clocks, StepResult
 from fivespot.core.protocol.heartbeat import Heartbeat
 
 _SCAN_INTERVAL: Final = 15.0
@@ -45,25 +45,25 @@ def read_node_list(text: str) -> ConfigRead:
     return read_config(lambda: parse_listed(text))
 
 
-def on_config_read(state: AgentState, event: ConfigRead, _clocks: Clocks) -> Step:
+def on_config_read(state: AgentState, event: ConfigRead, _clocks: Clocks) -> StepResult:
     """Put a new list in force. The absence so far says nothing about its programs."""
     problem = SetProblem("configuration", event.problem)
     if event.config is None or event.config == state.scans.config:
-        return Step(state, (problem,))
+        return StepResult(state, (problem,))
     state = evolve(state, scans=evolve(state.scans, config=event.config, list_is_new=True))
-    return Step(restart_absence(state), (problem, Log("info", f"read {list_source(state)}")))
+    return StepResult(restart_absence(state), (problem, Log("info", f"read {list_source(state)}")))
 
 
-def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> Step:
+def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepResult:
     """Follow the list on the Node of this host."""
     if not state.is_armed:
         state = _disarmed(state)
     if state.settings.list_file or state.node is None:
-        return Step(state)
+        return StepResult(state)
     # The stored copy has to be usable as a list of its own, as after a rollback.
     text = with_known_keys(state.node.config)
     if text == state.scans.node_text:
-        return Step(state)
+        return StepResult(state)
     read = read_node_list(text)
     done = on_config_read(evolve(state, scans=evolve(state.scans, node_text=text)), read, clocks)
     if read.config is None:
@@ -71,30 +71,32 @@ def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> Step:
     return done.after(StoreList(text if read.config.armed else ""))
 
 
-def on_node_missing(state: AgentState, _event: NodeMissing, _clocks: Clocks) -> Step:
+def on_node_missing(state: AgentState, _event: NodeMissing, _clocks: Clocks) -> StepResult:
     """Let the next Node get a scan of its own."""
-    return Step(_disarmed(state))
+    return StepResult(_disarmed(state))
 
 
-def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> Step:
+def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> StepResult:
     """Begin the scan that is due. Only the watcher's own events begin one, so scans never overtake."""
     scans = state.scans
     due_at = clocks.uptime + _SCAN_INTERVAL
     if _needs_whole_scan(state):
         scans = evolve(scans, list_is_new=False, loan_id=_armed_loan(state), result=None, due_at=due_at)
-        return Step(evolve(state, scans=scans), (BeginScan(scans.config, whole=True, again=True),))
+        return StepResult(evolve(state, scans=scans), (BeginScan(scans.config, whole=True, again=True),))
     if clocks.uptime < scans.due_at:
-        return Step(state)
-    return Step(evolve(state, scans=evolve(scans, due_at=due_at)), (BeginScan(scans.config),))
+        return StepResult(state)
+    return StepResult(evolve(state, scans=evolve(scans, due_at=due_at)), (BeginScan(scans.config),))
 
 
-def on_execs_lost(state: AgentState, _event: ExecsLost, _clocks: Clocks) -> Step:
+def on_execs_lost(state: AgentState, _event: ExecsLost, _clocks: Clocks) -> StepResult:
     """Read all processes. A short program of the owner may have ended already."""
     text = "the kernel dropped events, because programs start too fast; reading all processes"
-    return Step(restart_absence(state), (Log("warning", text), BeginScan(state.scans.config, whole=True)))
+    return StepResult(
+        restart_absence(state), (Log("warning", text), BeginScan(state.scans.config, whole=True))
+    )
 
 
-def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> Step:
+def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> StepResult:
     """Record a scan. It counts only if it has seen all processes."""
     scans = evolve(state.scans, hidden=event.hidden)
     if event.hidden:
@@ -103,7 +105,7 @@ def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> 
         result = Heartbeat(digest=list_digest(scans.config), owner_first=event.owner_first)
         scans = evolve(scans, result=result, finished_at=clocks.uptime)
     changed = event.hidden != state.scans.hidden or state.scans.result is None
-    return Step(evolve(state, scans=scans), (SetProblem("processes", event.hidden),) if changed else ())
+    return StepResult(evolve(state, scans=scans), (SetProblem("processes", event.hidden),) if changed else ())
 
 
 def scan_result(state: AgentState, clocks: Clocks) -> Heartbeat | None:

@@ -24,7 +24,7 @@ from fivespot.core.agent.owner.sleep import LOCK_REASONS, Sleep, lock_end
 from fivespot.core.agent.owner.waking import awaits_next_start, loan_alarms, was_woken
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.rules.watch import presence_now
-from fivespot.core.agent.state import AgentState, Clocks, SleepLock, Step
+from fivespot.core.agent.state import AgentState, Clocks, SleepLock, StepResult
 from fivespot.core.instant import later
 from fivespot.core.protocol.duties import KEEP_AWAKE
 from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, of_duty
@@ -53,29 +53,31 @@ def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
     return wanted
 
 
-def plan(state: AgentState, clocks: Clocks) -> Step:
+def plan(state: AgentState, clocks: Clocks) -> StepResult:
     """Check the lock when something else is wanted, and regularly while the Node has a use for it."""
     lock = state.lock
     if lock.call is not None or state.settings.once:
-        return Step(state)
+        return StepResult(state)
     if not _is_in_use(state):
-        return Step(state if lock.checked_at is None else evolve(state, lock=evolve(lock, checked_at=None)))
+        return StepResult(
+            state if lock.checked_at is None else evolve(state, lock=evolve(lock, checked_at=None))
+        )
     wanted = wanted_sleep(state, clocks)
     if wanted is lock.wanted and clocks.uptime < lock.due_at:
-        return Step(state)
+        return StepResult(state)
     return _check(state, wanted, clocks)
 
 
-def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> Step:
+def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResult:
     """Record when the controller has renewed the lease."""
     node = event.node
     lease = None if node.awake_until is None else later(node.awake_until, node.skew)
     if lease == state.lock.lease:
-        return Step(state)
-    return Step(evolve(state, lock=evolve(state.lock, lease=lease, lease_seen_at=clocks.uptime)))
+        return StepResult(state)
+    return StepResult(evolve(state, lock=evolve(state.lock, lease=lease, lease_seen_at=clocks.uptime)))
 
 
-def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> Step:
+def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> StepResult:
     """Take the lock if lid and battery allow it. Otherwise end it, and make up for a prevented sleep."""
     wanted = wanted_sleep(state, clocks)
     lock = state.lock
@@ -100,22 +102,22 @@ def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> Step:
     return _make_up(state, evolve(event, lid=lid), clocks).after(*actions)
 
 
-def on_lock_answered(state: AgentState, event: LockAnswered, _clocks: Clocks) -> Step:
+def on_lock_answered(state: AgentState, event: LockAnswered, _clocks: Clocks) -> StepResult:
     """Record the lock, or its refusal. The next check tries again."""
     state = evolve(state, lock=evolve(state.lock, call=None))
     if not event.problem:
         return _enter(state, state.lock.wanted)
-    return Step(
+    return StepResult(
         evolve(state, lock=evolve(state.lock, state=Sleep.REFUSED)), (SetProblem(_PART, event.problem),)
     )
 
 
-def on_suspend_answered(state: AgentState, event: SuspendAnswered, _clocks: Clocks) -> Step:
+def on_suspend_answered(state: AgentState, event: SuspendAnswered, _clocks: Clocks) -> StepResult:
     """Record the suspend, or its refusal. The next check tries again."""
     why = state.lock.call.why if isinstance(state.lock.call, Suspend) else ""
     state = evolve(state, lock=evolve(state.lock, call=None))
     if event.problem:
-        return Step(state, (_stays_awake(why, event.problem),))
+        return StepResult(state, (_stays_awake(why, event.problem),))
     return _owes_nothing(state).after(
         Log("info", f"suspending the host: {why}, and 5-Spot has kept it awake")
     )
@@ -142,7 +144,7 @@ def _is_in_use(state: AgentState) -> bool:
     )
 
 
-def _check(state: AgentState, wanted: Sleep, clocks: Clocks) -> Step:
+def _check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult:
     checked_at = state.lock.checked_at
     kept_awake = state.lock.state in LOCK_REASONS
     has_slept = checked_at is not None and clocks.has_slept_since(checked_at)
@@ -163,7 +165,7 @@ def _check(state: AgentState, wanted: Sleep, clocks: Clocks) -> Step:
     if wanted in LOCK_REASONS or kept_awake or owes_sleep or lid is Lid.DOCKED:
         with_sessions = owes_sleep or clocks.uptime >= lock.sessions_due_at
         return _call(state, ReadPower(with_sessions)).after(*actions)
-    return Step(state, actions)
+    return StepResult(state, actions)
 
 
 def _with_sessions(lock: SleepLock, power: PowerRead, clocks: Clocks) -> SleepLock:
@@ -178,38 +180,40 @@ def _with_sessions(lock: SleepLock, power: PowerRead, clocks: Clocks) -> SleepLo
     return evolve(lock, blocks_idle=any(it.locked for it in plasmas), sessions_due_at=due_at)
 
 
-def _call(state: AgentState, call: SleepCall) -> Step:
-    return Step(evolve(state, lock=evolve(state.lock, call=call)), (call,))
+def _call(state: AgentState, call: SleepCall) -> StepResult:
+    return StepResult(evolve(state, lock=evolve(state.lock, call=call)), (call,))
 
 
-def _enter(state: AgentState, new: Sleep) -> Step:
+def _enter(state: AgentState, new: Sleep) -> StepResult:
     """Record and log a new state. If it has no lock, end the lock."""
     old = state.lock.state
     if new is old:
-        return Step(state)
+        return StepResult(state)
     release = (ReleaseLock(),) if old in LOCK_REASONS and new not in LOCK_REASONS else ()
     log = Log("info", f"{_PART}: {new.name.lower().replace('_', ' ')}")
-    return Step(evolve(state, lock=evolve(state.lock, state=new)), (*release, SetProblem(_PART, ""), log))
+    return StepResult(
+        evolve(state, lock=evolve(state.lock, state=new)), (*release, SetProblem(_PART, ""), log)
+    )
 
 
-def _make_up(state: AgentState, power: PowerRead, clocks: Clocks) -> Step:
+def _make_up(state: AgentState, power: PowerRead, clocks: Clocks) -> StepResult:
     """Suspend a host to which the agent owes a sleep, if it is time, and if that is up to the agent."""
     if not sleep.is_due(state.lock.owed_since, power.lid, clocks.now):
-        return Step(state)
+        return StepResult(state)
     if awaits_next_start(state.node, clocks.now):
-        return Step(state)
+        return StepResult(state)
     why = "its lid is closed" if power.lid.wants_sleep else "it runs on battery"
     if power.problem:
-        return Step(state, (_stays_awake(why, power.problem),))
+        return StepResult(state, (_stays_awake(why, power.problem),))
     if sleep.has_to_suspend(power.lid, power.sessions):
         return _call(state, Suspend(why))
     return _owes_nothing(state)
 
 
-def _owes_nothing(state: AgentState) -> Step:
+def _owes_nothing(state: AgentState) -> StepResult:
     if state.lock.owed_since is None:
-        return Step(state)
-    return Step(evolve(state, lock=evolve(state.lock, owed_since=None)), (SetProblem("suspend", ""),))
+        return StepResult(state)
+    return StepResult(evolve(state, lock=evolve(state.lock, owed_since=None)), (SetProblem("suspend", ""),))
 
 
 def _stays_awake(why: str, problem: str) -> SetProblem:

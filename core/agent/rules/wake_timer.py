@@ -9,7 +9,7 @@ from fivespot.core.agent.actions import Log, SetProblem, SetTimer
 from fivespot.core.agent.events import TimerAnswered
 from fivespot.core.agent.owner.waking import next_alarm
 from fivespot.core.agent.rules.keeps import node_with_keep
-from fivespot.core.agent.state import AgentState, Clocks, Step, WakeTimer
+from fivespot.core.agent.state import AgentState, Clocks, StepResult, WakeTimer
 from fivespot.core.protocol.duties import WAKE_UP
 from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, of_duty
 from fivespot.core.retry import doubling_delay
@@ -22,31 +22,33 @@ _SAME: Final = timedelta(seconds=5)
 _PART: Final = "wake-up timer"
 
 
-def plan(state: AgentState, clocks: Clocks) -> Step:
+def plan(state: AgentState, clocks: Clocks) -> StepResult:
     """Set, move or remove the timer. The first call is always made: an earlier agent may have left one."""
     timer = state.timer
     if state.settings.once or (timer is None and not _is_asked(state)):
-        return Step(state)
+        return StepResult(state)
     added = state.stop.alarm.at if state.is_stopping else None
     at = next_alarm(node_with_keep(state, clocks), clocks.now, added)
     if timer is None:
         timer = WakeTimer(at=at)
     elif timer.in_flight or (_is_same(at, timer.at) and clocks.uptime < timer.retry_at):
-        return Step(state)
-    return Step(evolve(state, timer=evolve(timer, at=at, in_flight=True)), (SetTimer(at),))
+        return StepResult(state)
+    return StepResult(evolve(state, timer=evolve(timer, at=at, in_flight=True)), (SetTimer(at),))
 
 
-def on_timer_answered(state: AgentState, event: TimerAnswered, clocks: Clocks) -> Step:
+def on_timer_answered(state: AgentState, event: TimerAnswered, clocks: Clocks) -> StepResult:
     """Record the timer, or when to try again."""
     timer = state.timer or WakeTimer(at=None)
     problem = SetProblem(_PART, event.problem, "warning")
     if not event.problem:
         shown = "none" if timer.at is None else f"{timer.at:%Y-%m-%d %H:%M:%S} UTC"
-        return Step(evolve(state, timer=WakeTimer(at=timer.at)), (Log("info", f"{_PART}: {shown}"), problem))
+        return StepResult(
+            evolve(state, timer=WakeTimer(at=timer.at)), (Log("info", f"{_PART}: {shown}"), problem)
+        )
     failures = timer.failures + 1
     retry_at = clocks.uptime + doubling_delay(failures, _FIRST_RETRY, _LAST_RETRY)
     timer = WakeTimer(at=timer.at, problem=event.problem, failures=failures, retry_at=retry_at)
-    return Step(evolve(state, timer=timer), (problem,))
+    return StepResult(evolve(state, timer=timer), (problem,))
 
 
 def confirmed_alarm(state: AgentState) -> datetime | None:

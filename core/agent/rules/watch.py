@@ -7,17 +7,17 @@ from attrs import evolve
 
 from fivespot.core.agent.actions import Action, Log, SetProblem
 from fivespot.core.agent.events import HostChecked
-from fivespot.core.agent.owner.load import Usage
+from fivespot.core.agent.owner.load import ProcessorUsage
 from fivespot.core.agent.owner.presence import Presence, Sign
 from fivespot.core.agent.rules.triggers import TriggerState, needs_sessions, trigger_states
-from fivespot.core.agent.state import AgentState, Clocks, Step, Watch
+from fivespot.core.agent.state import AgentState, Clocks, StepResult, Watch
 from fivespot.core.protocol.duties import LOAD, Trigger
 
 _HANGS_AFTER: Final = 10.0
 """Seconds that a read of the host may take. One on a dead network mount never ends."""
 
 
-def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> Step:
+def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> StepResult:
     """Take the readings, and continue or restart the count of the absence."""
     before = state.watch
     state = evolve(state, watch=_with_readings(state, event, clocks))
@@ -34,7 +34,7 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
     actions: list[Action] = [SetProblem(*it) for it in problems if it not in before.problems]
     if needs_sessions(state) and event.desktop.problem == "" and before.desktop.problem != "":
         actions.insert(0, Log("info", "watching logind for an unlock or a login"))
-    return Step(
+    return StepResult(
         evolve(state, watch=evolve(state.watch, presence=presence, problems=problems)), tuple(actions)
     )
 
@@ -70,7 +70,7 @@ def hangs(state: AgentState, clocks: Clocks) -> bool:
 
 def _with_readings(state: AgentState, event: HostChecked, clocks: Clocks) -> Watch:
     if event.processor_times is None:
-        usage = Usage()
+        usage = ProcessorUsage()
         load_problem = event.load_problem or None
     else:
         usage = state.watch.usage.after(clocks.uptime, event.processor_times)

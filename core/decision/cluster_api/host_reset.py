@@ -12,7 +12,7 @@ from fivespot.core.decision.cluster_api.leftovers.orphaned_node import is_left_b
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import must_leave_now
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.decision.phase import Phase, Presence
+from fivespot.core.decision.phase import Existence, Phase
 from fivespot.core.decision.plan import ConditionState, Plan
 from fivespot.core.instant import later
 
@@ -27,7 +27,7 @@ def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
     if node is not None and capi is not None:
         if not node.reachable and (deletes or _was_just_deleted(context, capi.metadata.deleting_since)):
             return _missed(context, node.name)
-        if node.ready and plan.state is Presence.JOINED:
+        if node.ready and plan.state is Existence.JOINED:
             return None
     before = condition(context.status.conditions, reasons.HOST_RESET)
     if before is None:

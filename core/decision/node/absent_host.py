@@ -9,7 +9,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.decision.actions import Cause, DeletePod, EvictPod
+from fivespot.core.decision.actions import DeletePod, EvictPod, PodEndCause
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.agent_duties import announces_stop
 from fivespot.core.decision.node.disruption import explained
@@ -52,17 +52,17 @@ def with_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
 
 def _deletion_times(
     context: ReconcileContext, node: NodeView
-) -> tuple[Cause, list[tuple[PodView, datetime]]]:
+) -> tuple[PodEndCause, list[tuple[PodView, datetime]]]:
     """Return the cause, and each pod that still runs with the time of its deletion."""
     spec = context.machine.spec
     if announces_stop(node) and context.keeps_host and spec is not None and spec.has_agent:
-        return Cause.HOST_STOPS, [
+        return PodEndCause.HOST_STOPS, [
             (pod, later(at, context.obs.clock_set_by)) for pod, at in stop_times(context)
         ]
     since = _silent_since(node)
     undeleted = [pod for pod in context.pods if has_to_go(pod) and not pod.deleting]
     ends = [(pod, since and _toleration_end(pod, since)) for pod in undeleted]
-    return Cause.HOST_SILENT, [(pod, later(end, -_HEAD_START)) for pod, end in ends if end is not None]
+    return PodEndCause.HOST_SILENT, [(pod, later(end, -_HEAD_START)) for pod, end in ends if end is not None]
 
 
 def _toleration_end(pod: PodView, since: datetime) -> datetime | None:

@@ -26,7 +26,7 @@ from fivespot.core.instant import later
 from fivespot.core.names import AGENT_TAINT
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.duties import KEEP_AWAKE, LOAD, UNLOCK, Duty
-from fivespot.core.protocol.heartbeat import Answer, Heartbeat
+from fivespot.core.protocol.heartbeat import Heartbeat, OwnerReport
 
 _REASON_OF_FAILURE: Final[Mapping[Duty, str]] = {
     UNLOCK: reasons.AGENT_WITHOUT_LOGIND,
@@ -154,7 +154,7 @@ def _by_heartbeat(
     if failed := [it for it in duties_on(spec, node) if it in _REASON_OF_FAILURE and not beat.confirms(it)]:
         text = messages.agent_fails(node.name, failed[0])
         return Readiness(ConditionState("False", _REASON_OF_FAILURE[failed[0]], text), until)
-    if beat.answer is Answer.LOCK_UNREPORTED and not context.keeps_host:
+    if beat.answer is OwnerReport.LOCK_UNREPORTED and not context.keeps_host:
         if (warn_at := _lock_overdue_at(context, before)) <= context.now:
             text = messages.lock_not_reported(node.name)
             return Readiness(ConditionState("False", reasons.LOCK_NOT_REPORTED, text), until)

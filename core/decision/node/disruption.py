@@ -13,7 +13,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import ObjectReference
 from fivespot.core.api.machine_status import Decider
-from fivespot.core.decision.actions import Cause, DeletePod, Disruption, Event, EvictPod
+from fivespot.core.decision.actions import DeletePod, Disruption, Event, EvictPod, PodEndCause
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.lending import owner_waits
 from fivespot.core.decision.node import messages
@@ -24,32 +24,36 @@ REPLACEMENT: Final = "Replacement"
 """`status.shutdown.cause` while the machine is wanted."""
 
 _OF_DRAIN: Final = {
-    Decider.PROVIDER.value: Cause.SCHEDULE,
-    Decider.HELD.value: Cause.SCHEDULE,
-    Decider.NEVER_RESOLVED.value: Cause.SCHEDULE,
-    Decider.OWNER.value: Cause.SCHEDULE,
-    REPLACEMENT: Cause.REPLACEMENT,
+    Decider.PROVIDER.value: PodEndCause.SCHEDULE,
+    Decider.HELD.value: PodEndCause.SCHEDULE,
+    Decider.NEVER_RESOLVED.value: PodEndCause.SCHEDULE,
+    Decider.OWNER.value: PodEndCause.SCHEDULE,
+    REPLACEMENT: PodEndCause.REPLACEMENT,
 }
 
 A = TypeVar("A", EvictPod, DeletePod)
 
 
-def cause_of_drain(context: ReconcileContext) -> Cause:
+def cause_of_drain(context: ReconcileContext) -> PodEndCause:
     """Return why a Node is drained. Without a removal, it has come back without its Machine."""
     shutdown = context.status.shutdown
-    return Cause.LEFT_OVER if shutdown is None else _OF_DRAIN.get(shutdown.cause or "", Cause.OPERATOR)
+    return (
+        PodEndCause.LEFT_OVER
+        if shutdown is None
+        else _OF_DRAIN.get(shutdown.cause or "", PodEndCause.OPERATOR)
+    )
 
 
-def cause_of_stop(context: ReconcileContext, node: NodeView) -> Cause:
+def cause_of_stop(context: ReconcileContext, node: NodeView) -> PodEndCause:
     """Return why the work on a host is stopped at once."""
     shutdown = context.status.shutdown
     killed = shutdown is not None and shutdown.cause == Decider.KILL_SWITCH.value
     # The removal of a deleted machine stays urgent after the kill switch, and does not name it.
     reclaimed = not (killed or context.machine.intent.kill_switch) and owner_waits(context.machine, node)
-    return Cause.RECLAIM if reclaimed else Cause.KILL_SWITCH
+    return PodEndCause.RECLAIM if reclaimed else PodEndCause.KILL_SWITCH
 
 
-def explained(actions: Iterable[A], cause: Cause, node: NodeView, pods: Sequence[PodView]) -> list[A]:
+def explained(actions: Iterable[A], cause: PodEndCause, node: NodeView, pods: Sequence[PodView]) -> list[A]:
     """Return the actions on these pods, each with its `why`."""
     text = messages.pods_ended(node.name, cause)
     about = {pod.uid: pod for pod in pods}

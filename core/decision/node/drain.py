@@ -96,10 +96,10 @@ def drain_of(
     left = max(1, int((deadline - now).total_seconds())) if deadline is not None else None
     if not node.reachable:
         left = 1  # a grace period would begin when the owner wakes the host
-    owners = {owner_of(pod) for pod in waited} if returning else set()
+    owners = {controller_of(pod) for pod in waited} if returning else set()
     here = tuple([entry for entry in returning if entry.owner in owners])
     waiting = {entry.owner for entry in here if now < entry.evicted_at}
-    due = [pod for pod in leaving if not pod.deleting and owner_of(pod) not in waiting]
+    due = [pod for pod in leaving if not pod.deleting and controller_of(pod) not in waiting]
     return Drain(
         remaining=waited,
         due=frozenset([pod.uid for pod in due]),
@@ -142,7 +142,7 @@ def forced_deletions(
     return [
         forced_deletion(pod, node)
         for pod in pods
-        if has_to_go(pod) and not pod.deleting and owner_of(pod) not in waiting
+        if has_to_go(pod) and not pod.deleting and controller_of(pod) not in waiting
     ]
 
 
@@ -178,7 +178,7 @@ def confirmed_deletion(pod: PodView) -> DeletePod:
     return DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=1)
 
 
-def owner_of(pod: PodView) -> str:
+def controller_of(pod: PodView) -> str:
     """Return the controller that would replace a pod, as `namespace/kind/name`.
 
     Some programs replace pods without owning them, so the other pods of a namespace count as one owner's.
@@ -207,7 +207,7 @@ class DrainHistory:
     def seen(self, pods: Sequence[PodView], evicted: Collection[str], now: datetime) -> "DrainHistory":
         """Return the history after `pods` were listed. `evicted` has the uids evicted since the last call."""
         known = self.evicted | {self.owners.get(uid, "") for uid in evicted} - {""}
-        new = {pod.uid: owner_of(pod) for pod in pods if pod.uid not in self.owners}
+        new = {pod.uid: controller_of(pod) for pod in pods if pod.uid not in self.owners}
         back = known.intersection(new.values())
         if not new and known == self.evicted:
             return self

@@ -8,7 +8,7 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Shutdown
-from fivespot.core.decision.actions import Cause, DeletePod, Event, EvictPod, Group
+from fivespot.core.decision.actions import DeletePod, Event, EvictPod, Group, PodEndCause
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
 from fivespot.core.decision.node import messages
@@ -101,7 +101,7 @@ def evictions(context: ReconcileContext, drain: Drain, node: NodeView) -> list[E
 def after_timeout(drain: Drain, node: NodeView) -> list[DeletePod]:
     """Return the deletions of the pods that a drain has not moved, which frees their volumes."""
     left = [pod for pod in drain.remaining if not pod.deleting]
-    return explained(map(confirmed_deletion, left), Cause.DRAIN_TIMEOUT, node, left)
+    return explained(map(confirmed_deletion, left), PodEndCause.DRAIN_TIMEOUT, node, left)
 
 
 def overdue_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:

@@ -11,9 +11,9 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.want.verdict import stale_until
 from fivespot.core.instant import NO_END, later
 from fivespot.core.names import HOURS_LEFT, LEAVES_AT, LENT, LENT_VALUE, STAYS
-from fivespot.core.protocol.keys import NodeStep, Place, removed_by
+from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 
-NOT_LENT: Final[Mapping[str, None]] = removed_by(NodeStep.RETURN, Place.LABEL)
+NOT_LENT: Final[Mapping[str, None]] = removed_by(NodeStep.RETURN, KeyLocation.LABEL)
 """The change of labels for a Node that is no longer lent."""
 NO_HOURS: Final[Mapping[str, None]] = dict.fromkeys((HOURS_LEFT, *STAYS))
 """The change of labels for a Node that promises no hours."""

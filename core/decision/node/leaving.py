@@ -10,7 +10,7 @@ from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.messages import paused
 from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.labels import withdraw_hours
-from fivespot.core.decision.phase import Goal, Presence
+from fivespot.core.decision.phase import Existence, Goal
 from fivespot.core.decision.plan import Plan, best_effort, groups_of
 from fivespot.core.decision.records import last_node, node_reference, reclaim_record
 from fivespot.core.instant import later
@@ -34,7 +34,7 @@ def leaving(
         )
     node = value_of(context.node)
     return Plan(
-        state=Presence.LEAVING,
+        state=Existence.LEAVING,
         reason=reason,
         message=message,
         remedy=remedy,

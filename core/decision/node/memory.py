@@ -4,7 +4,7 @@ from typing import Final
 
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import NodeTaint, TaintEffect
-from fivespot.core.decision.actions import Cause, DeletePod
+from fivespot.core.decision.actions import DeletePod, PodEndCause
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.agent_readiness import agent_readiness
@@ -39,7 +39,7 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
         if (pod.uid in named or (pod.controller and pod.controller.kind == "DaemonSet" and not pod.finished))
         and not (pod.daemon or pod.mirror or pod.succeeded or pod.deleting)
     ]
-    return explained(map(confirmed_deletion, pods), Cause.MEMORY, node, pods)
+    return explained(map(confirmed_deletion, pods), PodEndCause.MEMORY, node, pods)
 
 
 def memory_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
-from fivespot.core.decision.actions import Cause
+from fivespot.core.decision.actions import PodEndCause
 from fivespot.core.names import AGENT_PROGRAM, DRAIN, LEAVING_TAINT, SYSTEM_NAMESPACE
 from fivespot.core.protocol.duties import Duty, Trigger, events_of
 from fivespot.core.text import counted, listed
@@ -228,18 +228,18 @@ def drain_blocked(protected: Sequence[str]) -> str:
 # For the authors of pods
 
 _WHY: Final = {
-    Cause.SCHEDULE: "its time in the cluster has ended",
-    Cause.OPERATOR: "an operator has taken it out of the cluster",
-    Cause.REPLACEMENT: "its machine is being replaced",
-    Cause.LEFT_OVER: "its host is no longer lent",
-    Cause.DRAIN_TIMEOUT: "it leaves the cluster, and its drain has timed out",
-    Cause.RECLAIM: "its owner has reclaimed it",
-    Cause.KILL_SWITCH: "an operator has used its kill switch",
-    Cause.MEMORY: "they did not fit into the memory that its owner leaves",
-    Cause.HOST_STOPS: "its host goes to sleep, or shuts down",
-    Cause.HOST_SILENT: "its host does not answer, and they tolerate that no longer",
+    PodEndCause.SCHEDULE: "its time in the cluster has ended",
+    PodEndCause.OPERATOR: "an operator has taken it out of the cluster",
+    PodEndCause.REPLACEMENT: "its machine is being replaced",
+    PodEndCause.LEFT_OVER: "its host is no longer lent",
+    PodEndCause.DRAIN_TIMEOUT: "it leaves the cluster, and its drain has timed out",
+    PodEndCause.RECLAIM: "its owner has reclaimed it",
+    PodEndCause.KILL_SWITCH: "an operator has used its kill switch",
+    PodEndCause.MEMORY: "they did not fit into the memory that its owner leaves",
+    PodEndCause.HOST_STOPS: "its host goes to sleep, or shuts down",
+    PodEndCause.HOST_SILENT: "its host does not answer, and they tolerate that no longer",
 }
 
 
-def pods_ended(node: str, cause: Cause) -> str:
+def pods_ended(node: str, cause: PodEndCause) -> str:
     return f"5-Spot has ended the pods on Node {node}, because {_WHY[cause]}"

@@ -20,10 +20,10 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.want.verdict import announced_end
 from fivespot.core.instant import NO_END, format_instant, later
 from fivespot.core.names import LEAVING_TAINT
-from fivespot.core.protocol.keys import NodeStep, Place, removed_by
+from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 
 _TAINT: Final = NodeTaint(key=LEAVING_TAINT, effect=TaintEffect.NO_SCHEDULE)
-_TEMPORARY: Final = removed_by(NodeStep.LEAVE, Place.TAINT)
+_TEMPORARY: Final = removed_by(NodeStep.LEAVE, KeyLocation.TAINT)
 
 
 @attrs.frozen(kw_only=True)

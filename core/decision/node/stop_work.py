@@ -20,9 +20,9 @@ from fivespot.core.decision.node.disruption import cause_of_stop, explained
 from fivespot.core.decision.node.drain import (
     FIRST_WAIT,
     confirmed_deletion,
+    controller_of,
     forced_deletions,
     has_to_go,
-    owner_of,
     unstoppable_pods,
 )
 from fivespot.core.decision.observation import Failure, NodeView, PodView, ReturningPods
@@ -66,7 +66,7 @@ def first_seen(context: ReconcileContext, pod: PodView) -> datetime:
 
 def back_off(context: ReconcileContext, pod: PodView, longest: timedelta) -> list[ReturningPods]:
     """Return the back-off of a pod's owner, if it has one. Newer pods do not prolong it beyond `longest`."""
-    end, owner = later(first_seen(context, pod), longest), owner_of(pod)
+    end, owner = later(first_seen(context, pod), longest), controller_of(pod)
     found = [entry for entry in context.obs.returning if entry.owner == owner]
     return [attrs.evolve(entry, evicted_at=min(entry.evicted_at, end)) for entry in found]
 

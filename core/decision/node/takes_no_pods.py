@@ -9,7 +9,7 @@ from fivespot.core.api import reasons
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.observation import FoundTaint, NodeView
-from fivespot.core.decision.phase import Presence
+from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plan import ConditionState, Plan
 from fivespot.core.instant import instant_or_none, later
 from fivespot.core.names import CORDONED_BY
@@ -35,7 +35,7 @@ def with_node_that_takes_no_pods(context: ReconcileContext, plan: Plan) -> tuple
 
 
 def _foreign_cordon(plan: Plan, node: NodeView) -> ConditionState | None:
-    if plan.state is not Presence.JOINED or not node.unschedulable or CORDONED_BY in node.annotations:
+    if plan.state is not Existence.JOINED or not node.unschedulable or CORDONED_BY in node.annotations:
         return None
     text = (
         f"Node {node.name} takes no pods: somebody else has cordoned it, and 5-Spot keeps that; "

@@ -13,7 +13,7 @@ from fivespot.core.decision.owner.host import HostReport
 from fivespot.core.decision.reclaim.request import hold_until
 from fivespot.core.instant import format_instant
 from fivespot.core.names import RECLAIM_RELEASE
-from fivespot.core.protocol.request import KEEP_REASON, PRESENCE_REASON, Cause, cause_in
+from fivespot.core.protocol.request import KEEP_REASON, PRESENCE_REASON, RequestCause, cause_in
 
 
 @attrs.frozen(kw_only=True)
@@ -54,8 +54,8 @@ def ends_of_hold(machine: MachineView, reason: str | None) -> Ends:
     return Ends(
         at=hold_until(machine),
         next_window=intent.rejoin is Rejoin.NEXT_WINDOW,
-        absence=intent.away_for if cause is Cause.PRESENCE else None,
-        keeping=bool(intent.node_name) and cause is Cause.KEEPING,
+        absence=intent.away_for if cause is RequestCause.PRESENCE else None,
+        keeping=bool(intent.node_name) and cause is RequestCause.KEEPING,
     )
 
 

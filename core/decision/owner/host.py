@@ -8,7 +8,7 @@ from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.owner import messages
-from fivespot.core.protocol.request import Cause, cause_in
+from fivespot.core.protocol.request import RequestCause, cause_in
 
 
 class HostReport(NamedTuple):
@@ -45,7 +45,7 @@ def stored_keeping(machine: MachineView) -> datetime | None:
     if status.kept_until is not None or not machine.intent.node_name:
         return status.kept_until
     scheduled, record = condition(status.conditions, reasons.SCHEDULED), status.reclaim
-    held = record is not None and record.state is not None and cause_in(record.reason) is Cause.KEEPING
+    held = record is not None and record.state is not None and cause_in(record.reason) is RequestCause.KEEPING
     return (
         status.next_transition if held or (scheduled and scheduled.reason == reasons.KEPT_BY_OWNER) else None
     )

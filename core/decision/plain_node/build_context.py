@@ -11,7 +11,7 @@ from fivespot.core.decision.observation import MachineView, Nodes, NodeView, Obs
 from fivespot.core.decision.plain_node.closing import has_begun
 from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.decision.plain_node.context import PlainContext
-from fivespot.core.decision.plain_node.owner import owner_of
+from fivespot.core.decision.plain_node.owner import owner_facts
 from fivespot.core.decision.plain_node.question import unless_expired
 from fivespot.core.decision.plain_node.steps import has_taint, is_closed
 from fivespot.core.decision.policy import Policy
@@ -62,7 +62,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     opened = untainted and node is not None and keys.LENT_SINCE.on(node) is not None
     begun = opened and not (is_lent(status) or status.shutdown is not None or decided_by_override(status))
     lent = opened or (is_lent(status) and since is not None and (node is None or untainted))
-    host = owner_of(obs, node, since, now, policy)
+    host = owner_facts(obs, node, since, now, policy)
     verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=lent, host=host)
     facts = unless_expired(facts, verdict) if since is None else facts
     target = targets.target_of(facts)

@@ -5,7 +5,7 @@ import attrs
 from fivespot.core.decision.node.agent_duties import is_asked
 from fivespot.core.decision.node.messages import cordon_stays
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.decision.phase import Presence
+from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plain_node import pods, steps
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.waking import wake_renewal
@@ -13,7 +13,7 @@ from fivespot.core.decision.plan import Plan, best_effort, groups_of
 from fivespot.core.decision.records import last_node, reclaim_record
 
 
-def keep_closed(context: PlainContext, node: NodeView, state: Presence, reason: str, message: str) -> Plan:
+def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason: str, message: str) -> Plan:
     """Return the plan. Where the taint has failed, it adds a cordon, and it ends and reports the pods."""
     urgent = pods.must_end_now(context, node)
     unwanted, may_act = pods.unwanted(context), urgent or context.paused_by is None
@@ -34,7 +34,7 @@ def keep_closed(context: PlainContext, node: NodeView, state: Presence, reason: 
 
 
 def keep(
-    context: PlainContext, node: NodeView, state: Presence, reason: str, message: str, *, close: bool = False
+    context: PlainContext, node: NodeView, state: Existence, reason: str, message: str, *, close: bool = False
 ) -> Plan:
     """Claim the Node, or `close` it again."""
     claim = steps.close(context, node) if close else ()

@@ -12,7 +12,7 @@ from fivespot.core.decision.actions import DeleteAgentConfig
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Present, Unknown, value_of
 from fivespot.core.decision.node.agent_duties import is_asked
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.decision.phase import Presence
+from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plain_node import messages, pods, steps
 from fivespot.core.decision.plain_node.closed import keep_closed
 from fivespot.core.decision.plain_node.closing import plan_closing
@@ -43,7 +43,7 @@ def plan_for(context: PlainContext) -> Plan:
     elif context.target.decider is Decider.DELETED:
         plan = _leave(context, node)
     else:
-        plan = _returned(context, keep_closed(context, node, Presence.GONE, *why_not_lent(context)))
+        plan = _returned(context, keep_closed(context, node, Existence.GONE, *why_not_lent(context)))
         plan = _with_silent_host(context, node, plan)
     return _with_deletion_limited(context, _with_taints_of_others(context, plan))
 
@@ -99,7 +99,7 @@ def _returned(context: PlainContext, plan: Plan) -> Plan:
     )
 
 
-def _as_stored(context: PlainContext, state: Presence | None, reason: str, message: str) -> Plan:
+def _as_stored(context: PlainContext, state: Existence | None, reason: str, message: str) -> Plan:
     """Return a plan without actions. While the host may be lent, status keeps what it knows of the loan."""
     status, lent = context.status, context.keeps_host
     return Plan(
@@ -117,7 +117,7 @@ def _unreadable(context: PlainContext, why: Unknown) -> Plan:
     name, status = context.machine.intent.node_name, context.status
     # The first list may only be slow. The conditions report a fault in any case.
     joins = context.target.up and why.reason == reasons.CHILD_CLUSTER_UNREACHABLE
-    state = None if status.phase is not None else Presence.JOINING if joins else Presence.FAILING
+    state = None if status.phase is not None else Existence.JOINING if joins else Existence.FAILING
     plan = _as_stored(context, state, why.reason, messages.node_unreadable(name, why.why))
     # Status names a Node before the first change to it. Without one, nothing is left to undo.
     untouched = status.last_node is None and why.reason in _NEVER_HAD_ACCESS
@@ -136,13 +136,13 @@ def _left_alone(context: PlainContext) -> Plan:
     missing = Refusal(reasons.NODE_NOT_FOUND, messages.not_found(context.machine.intent.node_name))
     reason, message = (refusal(meta, seen) if seen is not None else None) or missing
     if seen is None and not context.may_join and not meta.deleting:
-        plan = _as_stored(context, Presence.GONE, *why_not_lent(context))
+        plan = _as_stored(context, Existence.GONE, *why_not_lent(context))
     elif context.keeps_host and meta.deleting:
         text = messages.left_open(context.machine.intent.node_name)
-        plan = _as_stored(context, Presence.FAILING, reasons.NODE_LEFT_OPEN, text)
+        plan = _as_stored(context, Existence.FAILING, reasons.NODE_LEFT_OPEN, text)
     else:
         still_open = messages.STILL_OPEN if context.keeps_host else ""
-        plan = _as_stored(context, Presence.FAILING, reason, still_open + message)
+        plan = _as_stored(context, Existence.FAILING, reason, still_open + message)
     plan = attrs.evolve(plan, groups=groups_of(drop_finalizer(context)), clear=True)
     return plan if context.keeps_host else _returned(context, plan)
 
@@ -152,11 +152,11 @@ def _leave(context: PlainContext, node: NodeView) -> Plan:
     unread = isinstance(context.obs.pods, Unknown) and context.status.last_node is not None
     if unread or pods.need_us(context, node):
         text = messages.awaits_pods(node.name)
-        return keep_closed(context, node, Presence.LEAVING, reasons.NODE_DRAINING, text)
+        return keep_closed(context, node, Existence.LEAVING, reasons.NODE_DRAINING, text)
     config = value_of(context.obs.agent_config)
     removal = (DeleteAgentConfig(node=node.name, uid=config.uid),) if config is not None else ()
     return Plan(
-        state=Presence.GONE,
+        state=Existence.GONE,
         reason=reasons.NODE_LEFT_CLOSED,
         message=messages.left_closed(node.name),
         groups=groups_of(

@@ -11,7 +11,7 @@ from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node.cordon import cordon_lifted
 from fivespot.core.decision.node.upkeep import lacks_taints
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.decision.phase import Presence
+from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plain_node import messages, pods, steps
 from fivespot.core.decision.plain_node.closed import keep, keep_closed
 from fivespot.core.decision.plain_node.context import PlainContext
@@ -24,11 +24,11 @@ from fivespot.core.names import AGENT_HEARTBEAT, OUT_OF_SERVICE
 def begin_loan(context: PlainContext, node: NodeView) -> Plan:
     """Return the plan for a wanted Node that is closed."""
     if (obstacle := _obstacle(context, node)) is not None:
-        plan = keep_closed(context, node, Presence.JOINING, obstacle.reason, obstacle.message)
+        plan = keep_closed(context, node, Existence.JOINING, obstacle.reason, obstacle.message)
         return attrs.evolve(plan, if_stalled=obstacle.if_stalled or plan.if_stalled)
     # The scheduler must never find the Node without its other taints. With an agent, they have time.
     waits = _has_agent(context) or lacks_taints(context, node)
-    plan = keep(context, node, Presence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
+    plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
     stored = (context.status.last_node, context.status.reclaim, context.status.shutdown)
     events = (cordon_lifted(context, node),) * steps.has_our_cordon(node)
     news = events or context.obs.failure is not None or stored != (plan.last_node, plan.reclaim, None)
@@ -67,12 +67,12 @@ def _obstacle(context: PlainContext, node: NodeView) -> Obstacle | None:
 
 def _open(context: PlainContext, node: NodeView) -> Plan:
     if (obstacle := _obstacle(context, node)) is not None:
-        plan = keep(context, node, Presence.JOINING, obstacle.reason, obstacle.message)
+        plan = keep(context, node, Existence.JOINING, obstacle.reason, obstacle.message)
         return attrs.evolve(plan, if_stalled=obstacle.if_stalled)
     if (until := _scan_until(context, node)) is not None:
-        plan = keep(context, node, Presence.JOINING, reasons.PROVISIONING, messages.scan(node.name))
+        plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.scan(node.name))
         return attrs.evolve(plan, wakes=(*plan.wakes, until))
-    plan = keep(context, node, Presence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
+    plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
     if lacks_taints(context, node):
         return plan
     return attrs.evolve(plan, groups=(required(*steps.open_(context, node)),))
@@ -95,7 +95,7 @@ def _keep_open(context: PlainContext, node: NodeView) -> Plan:
     )
     if context.paused_by is not None:
         message = f"{message}; {shared.paused(context.paused_by)}"
-    plan = keep(context, node, Presence.JOINED, reason, message)
+    plan = keep(context, node, Existence.JOINED, reason, message)
     return attrs.evolve(
         plan,
         machine_ready=ConditionState(

@@ -33,7 +33,7 @@ from fivespot.core.decision.plain_node.steps import has_taint
 from fivespot.core.decision.policy import Policy
 from fivespot.core.instant import later
 from fivespot.core.protocol import keys
-from fivespot.core.protocol.heartbeat import Answer, Heartbeat
+from fivespot.core.protocol.heartbeat import Heartbeat, OwnerReport
 from fivespot.core.protocol.marks import LONGEST_KEEP
 
 _ANSWER_COUNTS: Final = timedelta(minutes=3)
@@ -104,7 +104,7 @@ _OWNER_WAITS: Final[Mapping[_State, Callable[[_Seen], bool]]] = {
 }
 
 
-def owner_of(
+def owner_facts(
     obs: Observation, node: NodeView | None, since: datetime | None, now: datetime, policy: Policy
 ) -> HostReport:
     """Return what our Node says. `since` is the beginning of its loan, and None without one."""
@@ -128,7 +128,7 @@ def owner_of(
     elif answer is None or away:
         text = messages.awaits_agent(node.name, away_for.text)
     else:
-        unreported = answer.answer is Answer.LOCK_UNREPORTED
+        unreported = answer.answer is OwnerReport.LOCK_UNREPORTED
         text = messages.awaits_owner(node.name, away_for.text, lock_unreported=unreported)
     return HostReport(waiting=text, is_read=True, check_at=check_at)
 

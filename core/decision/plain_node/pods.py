@@ -15,10 +15,10 @@ from fivespot.core.decision.node.drain import (
     MOST_NAMED,
     NEVER_GONE,
     confirmed_deletion,
+    controller_of,
     drain_of,
     has_to_go,
     is_completing,
-    owner_of,
     unstoppable_pods,
 )
 from fivespot.core.decision.node.drain_step import evictions, overdue_deletions
@@ -118,7 +118,7 @@ def need_us(context: PlainContext, node: NodeView) -> bool:
     return bool(cut_short(context, node)) or any(
         not pod.deleting or (pod.has_long_grace and context.removal_time < _deadline(context, pod))
         for pod in unwanted(context)
-        if owner_of(pod) not in hopeless
+        if controller_of(pod) not in hopeless
     )
 
 
@@ -150,12 +150,12 @@ def _arrived(context: PlainContext, node: NodeView, pods: list[PodView]) -> str:
     """Return a message about the pods that the taint has not kept out. Those of the last loan terminate."""
     # Pods that keep coming back go by their owner, or each of them would cause a new status and an Event.
     back = {entry.owner for entry in context.obs.returning if entry.times > 1}
-    names = {pod.uid: owner_of(pod) if owner_of(pod) in back else pod.key for pod in pods}
+    names = {pod.uid: controller_of(pod) if controller_of(pod) in back else pod.key for pod in pods}
     text = messages.pods_arrived(node.name, set(names.values()))
     before = condition(context.status.conditions, reasons.NODE_UNDISTURBED)
     if before is not None and before.message == text:
         return text
-    new = {names[pod.uid] for pod in pods if not pod.deleting or owner_of(pod) in back}
+    new = {names[pod.uid] for pod in pods if not pod.deleting or controller_of(pod) in back}
     return messages.pods_arrived(node.name, new) if new else ""
 
 

@@ -17,7 +17,7 @@ from fivespot.core.decision.reclaim.hold_copy import copy_for_host
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.instant import format_instant
 from fivespot.core.protocol import marks
-from fivespot.core.protocol.keys import NodeStep, Place, removed_by
+from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 
 _Texts = Mapping[str, str | None]
 
@@ -70,7 +70,7 @@ def lend(context: PlainContext, node: NodeView, *, and_open: bool) -> tuple[Chan
         NodeStep.LEND,
         taints=_without_taint(node) if and_open else None,
         labels={names.LENT: names.LENT_VALUE},
-        annotations={**removed_by(NodeStep.LEND, Place.ANNOTATION), names.LENT_SINCE: since},
+        annotations={**removed_by(NodeStep.LEND, KeyLocation.ANNOTATION), names.LENT_SINCE: since},
     )
 
 
@@ -87,7 +87,7 @@ def close(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
 def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> tuple[ChangeNode, ...]:
     """End the loan of a drained Node. `record` is the new `status.reclaim`."""
     ended = {
-        **removed_by(NodeStep.RETURN, Place.ANNOTATION),
+        **removed_by(NodeStep.RETURN, KeyLocation.ANNOTATION),
         names.RECLAIM_HOLD: copy_for_host(context, record),
     }
     return _change(context, node, NodeStep.RETURN, labels=NOT_LENT, annotations=ended)
@@ -102,10 +102,10 @@ def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
         NodeStep.LEAVE,
         taints=plan_taints((), _with_taint(node), applied_taints(node.annotations)).taints,
         labels={
-            **removed_by(NodeStep.LEAVE, Place.LABEL),
+            **removed_by(NodeStep.LEAVE, KeyLocation.LABEL),
             names.EXCLUDE_DISRUPTION: None if exclusion == OUR_EXCLUSION else exclusion,
         },
-        annotations=removed_by(NodeStep.LEAVE, Place.ANNOTATION),
+        annotations=removed_by(NodeStep.LEAVE, KeyLocation.ANNOTATION),
     )
 
 

@@ -14,7 +14,7 @@ from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, value_of
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS, OWNER_UNSEEN
 from fivespot.core.decision.node.takes_no_pods import PRESSURES
 from fivespot.core.decision.record.stretches import SeenNow, stretches_since
-from fivespot.core.decision.record.sums import State, is_sound, with_stretches
+from fivespot.core.decision.record.sums import UseAndReason, is_sound, with_stretches
 from fivespot.core.decision.want.override import Override
 from fivespot.core.decision.want.target import offer_of
 from fivespot.core.decision.want.verdict import is_punctual, overdue_at
@@ -49,42 +49,42 @@ def next_record(context: ReconcileContext, status: ScheduledMachineStatus) -> Ma
     )
 
 
-def _state_in(context: ReconcileContext, status: ScheduledMachineStatus) -> State:
+def _state_in(context: ReconcileContext, status: ScheduledMachineStatus) -> UseAndReason:
     """Return the use of the host's time from now on."""
     if _override_on(context) is None:
         overdue = overdue_at(context.verdict)
         if overdue is not None and context.now >= overdue and is_punctual(context.machine.intent.schedule):
-            return State(Use.UNWATCHED)
+            return UseAndReason(Use.UNWATCHED)
         if not context.schedule.active:
-            return State(Use.NOT_OFFERED)
+            return UseAndReason(Use.NOT_OFFERED)
     if not offer_of(context.facts).up:
-        return State(Use.ADMINISTRATOR)
+        return UseAndReason(Use.ADMINISTRATOR)
     as_wanted = condition(status.conditions, reasons.AS_WANTED)
     fault = as_wanted.reason if as_wanted is not None and as_wanted.status == "False" else None
     if context.target.decider in _OF_OWNER:
         hiding = (reason_of(status, each) for each in (reasons.READY, reasons.AGENT_READY))
         reason = next((each for each in hiding if each in _HIDES_OWNER), None)
-        return State(Use.FAULT, reason) if reason else State(Use.OWNER)
+        return UseAndReason(Use.FAULT, reason) if reason else UseAndReason(Use.OWNER)
     if status.ready:
         return _of_open_node(context, status)
     if fault is not None:
-        return State(Use.FAULT, fault)
-    return State(Use.ADMINISTRATOR if context.paused_by is not None else Use.JOINING)
+        return UseAndReason(Use.FAULT, fault)
+    return UseAndReason(Use.ADMINISTRATOR if context.paused_by is not None else Use.JOINING)
 
 
-def _of_open_node(context: ReconcileContext, status: ScheduledMachineStatus) -> State:
+def _of_open_node(context: ReconcileContext, status: ScheduledMachineStatus) -> UseAndReason:
     """A fault counts only if it keeps pods off the Node."""
     if value_of(context.node) is None:
-        return State(Use.UNKNOWN)
+        return UseAndReason(Use.UNKNOWN)
     if (disturbed := reason_of(status, reasons.NODE_UNDISTURBED)) in _BLOCKS_PODS:
-        return State(Use.FAULT, disturbed)
+        return UseAndReason(Use.FAULT, disturbed)
     taints = {each.key for each in status.applied_node_taints}
     if AGENT_TAINT in taints:
         agent = reason_of(status, reasons.AGENT_READY)
-        return State(Use.FAULT, agent) if agent in AGENT_PROBLEMS else State(Use.JOINING)
+        return UseAndReason(Use.FAULT, agent) if agent in AGENT_PROBLEMS else UseAndReason(Use.JOINING)
     if MEMORY_TAINT in taints:
-        return State(Use.OWNER)
-    return State(Use.ADMINISTRATOR if disturbed == reasons.FOREIGN_CORDON else Use.LENT)
+        return UseAndReason(Use.OWNER)
+    return UseAndReason(Use.ADMINISTRATOR if disturbed == reasons.FOREIGN_CORDON else Use.LENT)
 
 
 def _override_on(context: ReconcileContext) -> Override | None:
@@ -109,7 +109,7 @@ def _offer_changes_at(context: ReconcileContext, status: ScheduledMachineStatus)
     )
 
 
-def _seen_now(context: ReconcileContext, state: State) -> SeenNow:
+def _seen_now(context: ReconcileContext, state: UseAndReason) -> SeenNow:
     node, answered_at = value_of(context.node), context.verdict.last_transition
     is_same_loan = context.keeps_host and context.loan_began == context.status.last_scheduled_time
     return SeenNow(

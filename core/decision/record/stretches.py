@@ -11,17 +11,17 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition
 from fivespot.core.api.machine_record import MachineRecord, Use
 from fivespot.core.decision.observation import Unseen
-from fivespot.core.decision.record.sums import State, Stretch, state_of
+from fivespot.core.decision.record.sums import Stretch, UseAndReason, state_of
 from fivespot.core.decision.want.verdict import OVERDUE
 
 _NO_GAP: Final = timedelta(seconds=30)
 """A change of the leader takes less time. Clocks may differ by as much."""
 _MISSED: Final = OVERDUE + timedelta(minutes=1)
 """So long after an announced change, a running controller has written the status, even without a provider."""
-_LENT: Final = State(Use.LENT)
-_JOINING: Final = State(Use.JOINING)
-_UNKNOWN: Final = State(Use.UNKNOWN)
-_UNWATCHED: Final = State(Use.UNWATCHED)
+_LENT: Final = UseAndReason(Use.LENT)
+_JOINING: Final = UseAndReason(Use.JOINING)
+_UNKNOWN: Final = UseAndReason(Use.UNKNOWN)
+_UNWATCHED: Final = UseAndReason(Use.UNWATCHED)
 
 
 class SeenNow(NamedTuple):
@@ -33,7 +33,7 @@ class SeenNow(NamedTuple):
         ready_changed_at: that of the Node. A host may have slept while no controller watched it.
     """
 
-    state: State
+    state: UseAndReason
     answered_at: datetime | None = None
     has_stayed_open: bool = False
     ready_changed_at: datetime | None = None

@@ -24,7 +24,7 @@ _YEARS: Final = range(2, 9999)
 """Years whose neighbouring months exist."""
 
 
-class State(NamedTuple):
+class UseAndReason(NamedTuple):
     """A use, and for a fault its reason."""
 
     use: Use
@@ -40,12 +40,12 @@ class Stretch(NamedTuple):
     """A state that has lasted from the end of the previous stretch until `end`."""
 
     end: datetime
-    state: State
+    state: UseAndReason
 
 
-def state_of(record: MachineRecord) -> State:
+def state_of(record: MachineRecord) -> UseAndReason:
     """Return the state since the end of the sums of a sound record."""
-    return State(Use(record.use), record.reason)
+    return UseAndReason(Use(record.use), record.reason)
 
 
 def is_sound(record: MachineRecord) -> bool:
@@ -107,7 +107,7 @@ def total(periods: Iterable[Period]) -> Period | None:
     )
 
 
-def _add_to_windows(windows: list[Period], start: datetime, end: datetime, state: State) -> None:
+def _add_to_windows(windows: list[Period], start: datetime, end: datetime, state: UseAndReason) -> None:
     """A window goes on until a time that is not offered. A gap is an entry of its own."""
     last = windows[-1] if windows else None
     if last is None or last.end != start or bool(last.unwatched) is state.is_offered:
@@ -115,7 +115,7 @@ def _add_to_windows(windows: list[Period], start: datetime, end: datetime, state
     windows[-1] = _with_seconds(windows[-1], start, end, state)
 
 
-def _add_to_months(months: list[Period], start: datetime, end: datetime, state: State) -> None:
+def _add_to_months(months: list[Period], start: datetime, end: datetime, state: UseAndReason) -> None:
     for month, first, last in _by_month(start, end):
         index = next((n for n, each in enumerate(months) if month_of(each.start) == month), len(months))
         if index == len(months):
@@ -131,7 +131,7 @@ def _by_month(start: datetime, end: datetime) -> Iterator[tuple[datetime, dateti
             yield month, first, limit
 
 
-def _with_seconds(period: Period, start: datetime, end: datetime, state: State) -> Period:
+def _with_seconds(period: Period, start: datetime, end: datetime, state: UseAndReason) -> Period:
     seconds = round((end - start).total_seconds())
     if state.use is not Use.FAULT:
         name = _FIELDS[state.use]

@@ -16,7 +16,7 @@ from fivespot.core.decision.lending import decided_by_override
 from fivespot.core.decision.node.agent_readiness import AGENT_PROBLEMS, Readiness
 from fivespot.core.decision.node.agent_setup import agent_condition
 from fivespot.core.decision.node.memory import memory_condition
-from fivespot.core.decision.phase import Presence
+from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plan import ConditionState, Findings, Plan
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.status import messages
@@ -123,7 +123,7 @@ def _scheduled(sources: Sources) -> ConditionState:
         text = f"{text}; {override}"
     if target.up:
         return ConditionState("True", reasons.SCHEDULE_ACTIVE, text)
-    if target.decider is Decider.RECLAIM and sources.plan.state is Presence.GONE:
+    if target.decider is Decider.RECLAIM and sources.plan.state is Existence.GONE:
         return ConditionState("False", reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, text)
     if target.decider is Decider.OWNER:
         return ConditionState("False", sources.context.facts.need.reason, text)

@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
 from fivespot.core.api.machine_status import ScheduledMachineStatus
-from fivespot.core.api.reasons import Severity
+from fivespot.core.api.reasons import ReasonSeverity
 from fivespot.core.decision.lending import decided_by_override, is_lent
 from fivespot.core.decision.phase import RESTING, Phase
 from fivespot.core.decision.plan import ConditionState
@@ -20,7 +20,9 @@ from fivespot.core.decision.want.verdict import OVERDUE
 from fivespot.core.deprecated.conditions import reports_owner_not_first
 from fivespot.core.instant import later
 
-_ROUTINE: Final = frozenset(name for name, row in reasons.REASONS.items() if row.severity is Severity.ROUTINE)
+_ROUTINE: Final = frozenset(
+    name for name, row in reasons.REASONS.items() if row.severity is ReasonSeverity.ROUTINE
+)
 _SWITCHED_OFF: Final = frozenset({reasons.SCHEDULE_DISABLED, reasons.KILL_SWITCH_ACTIVATED})
 _NOT_CLOSED: Final = frozenset(
     {
@@ -38,22 +40,22 @@ _ORDER: Final = (
 """The types of conditions: a host that is lent too long first, then causes before their effects."""
 
 
-class Trouble(NamedTuple):
+class MachineTrouble(NamedTuple):
     """Something about a machine that needs a person. `condition` is empty if other fields show it."""
 
-    severity: Severity
+    severity: ReasonSeverity
     reason: str
     message: str
     condition: str = ""
 
 
-def trouble(reason: str, message: str, of_type: str = "") -> Trouble:
+def trouble(reason: str, message: str, of_type: str = "") -> MachineTrouble:
     """Return a trouble with the severity that its reason has on this type of condition."""
     row = reasons.row_of(reason)
-    return Trouble(row.on.get(of_type, row.severity), reason, message, of_type)
+    return MachineTrouble(row.on.get(of_type, row.severity), reason, message, of_type)
 
 
-def judge(status: ScheduledMachineStatus, now: datetime) -> list[Trouble]:
+def judge(status: ScheduledMachineStatus, now: datetime) -> list[MachineTrouble]:
     """Return what needs a person, also if no controller has updated the status for a while."""
     found = _of_conditions(status.conditions)
     told = {each.reason for each in found}
@@ -66,7 +68,7 @@ def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> Conditi
     It follows from the phase and the new `conditions` alone, so it never causes a write of its own.
     """
     for each in _of_conditions(conditions.values()):
-        if each.severity >= Severity.FAULT and each.condition != reasons.AS_WANTED:
+        if each.severity >= ReasonSeverity.FAULT and each.condition != reasons.AS_WANTED:
             return ConditionState("False", each.reason, each.message)
     ready = conditions[reasons.READY]
     wanted = conditions[reasons.SCHEDULED].status == "True"
@@ -96,7 +98,7 @@ def needs_provider(conditions: Collection[Condition]) -> bool:
     return not any(each.type == reasons.SCHEDULED and each.reason in _SWITCHED_OFF for each in conditions)
 
 
-def _of_conditions(conditions: Collection[Condition]) -> list[Trouble]:
+def _of_conditions(conditions: Collection[Condition]) -> list[MachineTrouble]:
     unusual = [each for each in conditions if each.reason not in _ROUTINE and _counts(each)]
     if not unusual:
         return []
@@ -116,7 +118,7 @@ def _counts(each: Condition) -> bool:
     return each.type != reasons.MACHINE_READY and each.type in reasons.CONDITION_TYPES
 
 
-def _of_fields(status: ScheduledMachineStatus, now: datetime) -> Iterator[Trouble]:
+def _of_fields(status: ScheduledMachineStatus, now: datetime) -> Iterator[MachineTrouble]:
     if (due := due_back(status)) is not None and due <= now:
         yield trouble(reasons.LENT_TOO_LONG, messages.lent_too_long(due, messages.STILL_LENT))
     if status.shutdown is not None and status.shutdown.blocked_by:

@@ -17,7 +17,7 @@ from fivespot.core.decision.node.agent_readiness import agent_readiness
 from fivespot.core.decision.node.takes_no_pods import with_node_that_takes_no_pods
 from fivespot.core.decision.observation import Failure, StepKind
 from fivespot.core.decision.owner.need import loan_after_keep
-from fivespot.core.decision.phase import Phase, Presence, phase_of
+from fivespot.core.decision.phase import Existence, Phase, phase_of
 from fivespot.core.decision.plan import ConditionState, Findings, Plan
 from fivespot.core.decision.record.keeping import next_record
 from fivespot.core.decision.status.conditions import Sources, conditions_of
@@ -124,7 +124,7 @@ def _overlay_failure(context: ReconcileContext, plan: Plan, failure: Failure) ->
     reason = _failure_reason(failure)
     message = messages.step_failed(failure.step, failure.message)
     if failure.reason in _AT_ONCE or context.now >= until:
-        return attrs.evolve(plan, state=Presence.FAILING, reason=reason, message=message), None
+        return attrs.evolve(plan, state=Existence.FAILING, reason=reason, message=message), None
     if failure.reason == reasons.NAME_CONFLICT:
         return attrs.evolve(plan, reason=reason, message=message), until
     return plan, until

@@ -5,7 +5,7 @@ from typing import Any, Final, NamedTuple
 
 from fivespot.core.names import RECLAIM_HOLD
 from fivespot.core.text import listed
-from fivespot.core.tools.doctor.checks import Diagnosis, ok, warning
+from fivespot.core.tools.doctor.checks import CheckResult, ok, warning
 
 SUBJECT: Final = "admission policies"
 
@@ -43,7 +43,7 @@ def enforcement(
     policies: Sequence[Mapping[str, Any]],
     bindings: Sequence[Mapping[str, Any]],
     subject: str = SUBJECT,
-) -> list[Diagnosis]:
+) -> list[CheckResult]:
     """Return a warning for each policy that refuses nothing, or one finding that all are enforced."""
     installed, names, found = [each["metadata"]["name"] for each in policies], [], []
     for policy in shipped:

@@ -11,7 +11,7 @@ import attrs
 from fivespot.core.api.allowed import AllowedGroups
 from fivespot.core.api.kinds import INSTALL_CRDS, Kind, crd
 from fivespot.core.api.machine_spec import ScheduleReference
-from fivespot.core.api.reasons import Severity, row_of
+from fivespot.core.api.reasons import ReasonSeverity, row_of
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
 from fivespot.core.decision.observation import CapiMachineView, ClusterView, MachineView, ProviderView
 from fivespot.core.decision.want.verdict import overdue_at, verdict_of
@@ -30,7 +30,7 @@ ProviderKey = tuple[str, ScheduleReference]
 Providers = Mapping[ProviderKey, Known[ProviderView]]
 
 
-class Grade(Enum):
+class CheckLevel(Enum):
     """The result of a check. A warning is unusual, or could not be checked."""
 
     OK = "ok"
@@ -39,7 +39,7 @@ class Grade(Enum):
 
 
 @attrs.frozen
-class Diagnosis:
+class CheckResult:
     """One line of the report.
 
     Attributes:
@@ -49,51 +49,51 @@ class Diagnosis:
         machines: `namespace/name` of each machine, if the finding comes from their statuses or specs.
     """
 
-    level: Grade
+    level: CheckLevel
     subject: str
     message: str
     fix: str = ""
     machines: tuple[str, ...] = ()
 
 
-def ok(subject: str, message: str) -> Diagnosis:
+def ok(subject: str, message: str) -> CheckResult:
     """Return a finding that needs no action."""
-    return Diagnosis(Grade.OK, subject, message)
+    return CheckResult(CheckLevel.OK, subject, message)
 
 
-def warning(subject: str, message: str, fix: str) -> Diagnosis:
+def warning(subject: str, message: str, fix: str) -> CheckResult:
     """Return a finding that a person should know."""
-    return Diagnosis(Grade.WARNING, subject, message, fix)
+    return CheckResult(CheckLevel.WARNING, subject, message, fix)
 
 
-def failed(subject: str, message: str, fix: str) -> Diagnosis:
+def failed(subject: str, message: str, fix: str) -> CheckResult:
     """Return a finding that keeps the controller from working."""
-    return Diagnosis(Grade.FAILED, subject, message, fix)
+    return CheckResult(CheckLevel.FAILED, subject, message, fix)
 
 
-def level_of(severity: Severity) -> Grade:
+def level_of(severity: ReasonSeverity) -> CheckLevel:
     """Return the level for a reason that is not routine."""
-    return Grade.FAILED if severity is Severity.FAILURE else Grade.WARNING
+    return CheckLevel.FAILED if severity is ReasonSeverity.FAILURE else CheckLevel.WARNING
 
 
-def shortened(findings: Iterable[Diagnosis]) -> Iterator[Diagnosis]:
+def shortened(findings: Iterable[CheckResult]) -> Iterator[CheckResult]:
     """Return the first findings with each fix, and one that counts the others."""
     for (level, fix), found in grouped(findings, lambda it: (it.level, it.fix)).items():
-        yield from found if level is Grade.OK else found[:_MANY]
-        if level is not Grade.OK and (rest := len(found) - _MANY) > 0:
+        yield from found if level is CheckLevel.OK else found[:_MANY]
+        if level is not CheckLevel.OK and (rest := len(found) - _MANY) > 0:
             others = found[_MANY:]
             subjects = listed({each.subject for each in others})
             machines = tuple(key for each in others for key in each.machines)
-            yield Diagnosis(level, subjects, f"and {rest} more like this", fix, machines)
+            yield CheckResult(level, subjects, f"and {rest} more like this", fix, machines)
 
 
-def kind_missing(kind: Kind, *, needed: bool) -> Diagnosis:
+def kind_missing(kind: Kind, *, needed: bool) -> CheckResult:
     """Check a kind of ours that is not served. `needed` is False for a provider kind that no machine uses."""
     found = failed if needed else warning
     return found(kind.name, f"{kind.api_version} is not served", f"install the CRDs: {INSTALL_CRDS}")
 
 
-def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> Diagnosis:
+def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> CheckResult:
     """Compare an installed CRD with ours: the server drops fields that its schema lacks, without an error.
 
     Args:
@@ -111,7 +111,7 @@ def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> Diagnosis
     return ok(kind.name, f"{kind.api_version} is served")
 
 
-def _other_groups(kind: Kind, allowed: AllowedGroups, wanted: Any, found: Any) -> Diagnosis | None:
+def _other_groups(kind: Kind, allowed: AllowedGroups, wanted: Any, found: Any) -> CheckResult | None:
     """Check whether the CRD allows the same API groups as this controller."""
     for template in ("bootstrapSpec", "infrastructureSpec"):
         if _pattern(wanted, template) != _pattern(found, template):
@@ -163,7 +163,7 @@ def leader(
     now: datetime,
     *,
     process: str = "controller",
-) -> Diagnosis:
+) -> CheckResult:
     """Check whether a controller or a provider leads.
 
     Args:
@@ -189,7 +189,7 @@ def is_renewed(renewed: datetime | None, lasts: timedelta, now: datetime) -> boo
     return renewed is not None and now - renewed <= lasts + _CLOCK_SKEW
 
 
-def specs(machines: Iterable[MachineView]) -> list[Diagnosis]:
+def specs(machines: Iterable[MachineView]) -> list[CheckResult]:
     """Find the machines with an invalid spec, which a lax or older CRD has accepted."""
     fix = "correct the spec; until then, the machine is not created"
     return [failed("specs", f"{it.metadata.key}: {it.problems[0]}", fix) for it in machines if it.problems]
@@ -197,7 +197,7 @@ def specs(machines: Iterable[MachineView]) -> list[Diagnosis]:
 
 def clusters(
     machines: Iterable[MachineView], found: Mapping[tuple[str, str], Known[ClusterView]]
-) -> list[Diagnosis]:
+) -> list[CheckResult]:
     """Check the Clusters that machines name."""
     # A machine without the name of a Cluster has an invalid spec, which `specs` reports.
     users = Counter(
@@ -210,7 +210,7 @@ def clusters(
     return wrong or ([ok("Clusters", f"{len(users)} in use")] if users else [])
 
 
-def _cluster(subject: str, count: int, known: Known[ClusterView] | None) -> Diagnosis | None:
+def _cluster(subject: str, count: int, known: Known[ClusterView] | None) -> CheckResult | None:
     """Check one Cluster, which `count` machines name."""
     cluster = value_of(known)
     if known is None:
@@ -228,7 +228,7 @@ def _cluster(subject: str, count: int, known: Known[ClusterView] | None) -> Diag
     return None
 
 
-def cluster_api_missing(why: str, *, needed: bool) -> Diagnosis:
+def cluster_api_missing(why: str, *, needed: bool) -> CheckResult:
     """Report that Cluster API is not installed. Before the first machine, it may not be `needed`."""
     fix = "install Cluster API: clusterctl init"
     if needed:
@@ -236,7 +236,7 @@ def cluster_api_missing(why: str, *, needed: bool) -> Diagnosis:
     return warning("Cluster API", why, f"none, if every machine will have spec.node; else {fix}")
 
 
-def cluster_api_acts(machines: Sequence[CapiMachineView], now: datetime) -> Diagnosis:
+def cluster_api_acts(machines: Sequence[CapiMachineView], now: datetime) -> CheckResult:
     """Check whether the manager of Cluster API runs. It sets a phase on every Machine."""
     waiting = [
         view.metadata.key
@@ -255,7 +255,7 @@ def cluster_api_acts(machines: Sequence[CapiMachineView], now: datetime) -> Diag
     return ok("Cluster API", f"it has set the phase of {counted(handled, 'Machine')} of 5-Spot")
 
 
-def contract(definition: Mapping[str, Any]) -> Diagnosis | None:
+def contract(definition: Mapping[str, Any]) -> CheckResult | None:
     """Check the CRD of a provider's kind for the label by which Cluster API finds the version to read."""
     metadata = definition.get("metadata", {})
     if any(label.startswith(f"{CAPI_GROUP}/v1") for label in metadata.get("labels") or {}):
@@ -265,7 +265,7 @@ def contract(definition: Mapping[str, Any]) -> Diagnosis | None:
     return failed(str(metadata.get("name", "")), text, fix)
 
 
-def providers(found: Providers, now: datetime) -> list[Diagnosis]:
+def providers(found: Providers, now: datetime) -> list[CheckResult]:
     """Check whether each provider in use has an answer, and whether its controller keeps it current."""
     wrong, well = [], Counter[str]()
     for (namespace, reference), provider in sorted(found.items(), key=lambda entry: str(entry[0])):
@@ -275,7 +275,7 @@ def providers(found: Providers, now: datetime) -> list[Diagnosis]:
         if not verdict.resolved:
             row = row_of(verdict.reason)
             fix = f"{row.remedy}; until then, its machines stay as they are"
-            wrong.append(Diagnosis(level_of(row.severity), subject, verdict.message, fix))
+            wrong.append(CheckResult(level_of(row.severity), subject, verdict.message, fix))
         elif due is not None and now >= due:
             text = f"should have changed at {verdict.next_transition:%Y-%m-%dT%H:%M:%SZ}, but has not"
             wrong.append(failed(subject, text, f"is the controller of {reference.kind} running?"))

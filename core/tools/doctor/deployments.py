@@ -8,7 +8,7 @@ import attrs
 from fivespot.core.bodies import labels_of, name_of
 from fivespot.core.names import CONSENT
 from fivespot.core.text import listed
-from fivespot.core.tools.doctor.checks import Diagnosis, failed, ok, warning
+from fivespot.core.tools.doctor.checks import CheckResult, failed, ok, warning
 from fivespot.core.tools.doctor.scheduling import Object, barriers, selects, tolerates
 
 _CONTROLLER: Final = "5spot-controller"
@@ -63,7 +63,7 @@ def ours(found: Sequence[Deployment]) -> list[Deployment]:
     return [each for each in found if each.app in APPS]
 
 
-def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -> Iterator[Diagnosis]:
+def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -> Iterator[CheckResult]:
     """Check our Deployments. With a leader, a missing one is no failure: 5-Spot may run elsewhere."""
     if not ours(found):
         if not has_leader:
@@ -85,7 +85,7 @@ def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -
 
 def placement(
     found: Sequence[Deployment], nodes: Sequence[Object], lent: Collection[str], namespace: str
-) -> Iterator[Diagnosis]:
+) -> Iterator[CheckResult]:
     """Warn of our Deployments whose next pod no Node takes. Nodes that are `lent` are about to consent."""
     for deployment in ours(found):
         refusals: dict[str, list[str]] = {}
@@ -111,7 +111,7 @@ def _refusal(pod: Object, node: Object, lent: Collection[str]) -> str:
     return "cordoned" if node.get("spec", {}).get("unschedulable") else ""
 
 
-def _available(deployment: Deployment, namespace: str) -> Diagnosis:
+def _available(deployment: Deployment, namespace: str) -> CheckResult:
     subject = f"Deployment {namespace}/{deployment.name}"
     if not deployment.wanted:
         fix = f"kubectl scale deployment {deployment.name} -n {namespace} --replicas=2"

@@ -17,18 +17,18 @@ from fivespot.core.decision.owner.host import stored_keeping
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, release_command
 from fivespot.core.decision.status import messages
-from fivespot.core.decision.status.judge import Trouble, judge, trouble
+from fivespot.core.decision.status.judge import MachineTrouble, judge, trouble
 from fivespot.core.decision.status.return_deadline import return_of
 from fivespot.core.decision.want.verdict import OVERDUE
 from fivespot.core.decision.ways import Way, way_of
 from fivespot.core.instant import format_instant, later
 from fivespot.core.reconcile.hosts import killed_by
-from fivespot.core.tools.doctor.checks import Diagnosis, Grade, Providers, failed, level_of, warning
+from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, Providers, failed, level_of, warning
 from fivespot.core.tools.doctor.groups import findings_of, for_each, sentence
 from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.linting.embedded import Pitfall, pitfalls
 from fivespot.core.tools.linting.startup_taint import startup_taint_pitfalls
-from fivespot.core.tools.remarks import Remark, Statement, remark_on, statements
+from fivespot.core.tools.remarks import MachineMessage, Statement, remark_on, statements
 
 HELD: Final = reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
 OUTDATED: Final = "status"
@@ -40,9 +40,9 @@ _NOT_READ: Final = Unknown(reasons.PROVIDER_UNREADABLE)
 
 def problems(
     machines: Iterable[Machine | MachineView], providers: Providers, now: datetime
-) -> list[Diagnosis]:
+) -> list[CheckResult]:
     """Return the problems in the statuses and the specs. Machines with the same one share a finding."""
-    groups: dict[tuple[Grade, str, str], dict[str, Remark]] = {}
+    groups: dict[tuple[CheckLevel, str, str], dict[str, MachineMessage]] = {}
     for given in machines:
         placed = given if isinstance(given, Machine) else Machine(view=given)
         machine, key = placed.view, placed.key
@@ -50,10 +50,10 @@ def problems(
             remark = remark_on(machine, each.reason, each.message)
             groups.setdefault((level_of(each.severity), each.reason, ""), {}).setdefault(key, remark)
         for found in _pitfalls(machine):
-            remark = Remark(key, found.effect, found.effect)
-            groups.setdefault((Grade.WARNING, found.field, found.remedy), {}).setdefault(key, remark)
+            remark = MachineMessage(key, found.effect, found.effect)
+            groups.setdefault((CheckLevel.WARNING, found.field, found.remedy), {}).setdefault(key, remark)
     return [
-        Diagnosis(
+        CheckResult(
             level,
             _SUBJECTS.get(about, about),
             # The message of a hold adds only the command for one machine.
@@ -66,7 +66,7 @@ def problems(
     ]
 
 
-def dry_run_problem(machine: MachineView, result: SpecCheck) -> Diagnosis | None:
+def dry_run_problem(machine: MachineView, result: SpecCheck) -> CheckResult | None:
     """Return what the controller would report about a dry run: a failure if the machine cannot join."""
     check = current_check(Observation(machine=machine, spec_check=Present(result)), None)
     state = spec_condition(check)
@@ -82,10 +82,10 @@ def awaiting_release(machine: MachineView) -> ReclaimedMachine | None:
     return hold if hold and not (hold.leaving or hold.until or hold.next_window or hold.ends) else None
 
 
-def _troubles(placed: Machine, providers: Providers, now: datetime) -> Iterator[Trouble]:
+def _troubles(placed: Machine, providers: Providers, now: datetime) -> Iterator[MachineTrouble]:
     machine = placed.view
     # Two conditions may have the same reason. The first one is the cause.
-    first: dict[str, Trouble] = {}
+    first: dict[str, MachineTrouble] = {}
     troubles = [each for each in judge(machine.status, now) if first.setdefault(each.reason, each) is each]
     context = _context(placed, providers, now)
     change = _unhandled_change(context)

@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 from typing import Final
 
 from fivespot.core.text import counted, listed
-from fivespot.core.tools.remarks import Remark, Statement, grouped, meaning_of, statements
+from fivespot.core.tools.remarks import MachineMessage, Statement, grouped, meaning_of, statements
 
 _MOST: Final = 10
 """Findings for one reason."""
@@ -12,7 +12,7 @@ _NAMED: Final = 20
 """Machines that a command names."""
 
 
-def findings_of(remarks: Sequence[Remark], reason: str) -> list[Statement]:
+def findings_of(remarks: Sequence[MachineMessage], reason: str) -> list[Statement]:
     """Return the statements about one reason. Of too many, the smallest ones share one without fields."""
     found = statements(remarks, reason)
     if len(found) <= _MOST:

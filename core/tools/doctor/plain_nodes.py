@@ -24,7 +24,7 @@ from fivespot.core.names import (
 )
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.doctor.add_ons import Rebooter, rebooter, serves_pods
-from fivespot.core.tools.doctor.checks import Diagnosis, ok, warning
+from fivespot.core.tools.doctor.checks import CheckResult, ok, warning
 from fivespot.core.tools.doctor.deployments import APPS
 from fivespot.core.tools.doctor.scheduling import Barrier, Object, barriers, selects, tolerates
 
@@ -43,7 +43,7 @@ class _Desk(NamedTuple):
 
 def daemon_sets(
     found: Iterable[Object], nodes: Sequence[Object], subject: str, machines: Iterable[MachineView] = ()
-) -> list[Diagnosis]:
+) -> list[CheckResult]:
     """Check the DaemonSets of a cluster against its `nodes` that `machines` lend."""
     specs = {machine.intent.node_name: machine.spec for machine in machines}
     desks = [_desk(node, specs.get(name_of(node))) for node in nodes]
@@ -76,7 +76,7 @@ def is_agent(daemon_set: Object) -> bool:
     return AGENT_LABEL in _pod(daemon_set).get("nodeSelector", {})
 
 
-def own_pods(pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool = True) -> list[Diagnosis]:
+def own_pods(pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool = True) -> list[CheckResult]:
     """Find pods of the controller and the providers on Nodes that consent. An affinity moves no pod.
 
     They are `movable` if another Node takes them. Otherwise their deletion would stop 5-Spot.
@@ -94,7 +94,7 @@ def own_pods(pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool =
     ]
 
 
-def agents(machines: Iterable[MachineView]) -> list[Diagnosis]:
+def agents(machines: Iterable[MachineView]) -> list[CheckResult]:
     """Say where no fault tells about the agent: on a closed Node, and in the first minutes of a loan."""
     watched = [each for each in machines if each.intent.node_name and each.spec and each.spec.has_agent]
     found = []
@@ -133,7 +133,7 @@ def _desk(node: Object, spec: ScheduledMachineSpec | None) -> _Desk:
     return _Desk(node, ours, present - ours)
 
 
-def _reboots(subject: str, name: str, add_on: Rebooter, nodes: Sequence[str]) -> Diagnosis:
+def _reboots(subject: str, name: str, add_on: Rebooter, nodes: Sequence[str]) -> CheckResult:
     text = (
         f"{name} reboots a host {add_on.when}, which ends its owner's open programs; "
         f"it can run on {listed(nodes, _NAMED)}"
@@ -141,7 +141,7 @@ def _reboots(subject: str, name: str, add_on: Rebooter, nodes: Sequence[str]) ->
     return warning(subject, text, add_on.remedy.format(nodes=" ".join(nodes)))
 
 
-def _kept_off(subject: str, keys: frozenset[str], names: Sequence[str], *, is_needed: bool) -> Diagnosis:
+def _kept_off(subject: str, keys: frozenset[str], names: Sequence[str], *, is_needed: bool) -> CheckResult:
     if lasting := keys - _PASSING:
         effect = f"select a lent Node, but get no new pod there, because of the taint {listed(lasting)}"
     elif CLOSED_TAINT in keys:

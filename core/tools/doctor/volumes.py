@@ -7,7 +7,7 @@ import attrs
 
 from fivespot.core.bodies import labels_of, name_of
 from fivespot.core.text import listed
-from fivespot.core.tools.doctor.checks import Diagnosis, shortened, warning
+from fivespot.core.tools.doctor.checks import CheckResult, shortened, warning
 from fivespot.core.tools.doctor.scheduling import Object, matches
 
 _UNUSED: Final = ("Released", "Failed")
@@ -52,7 +52,7 @@ def tied_volumes(
     return found
 
 
-def stranded(tied: Iterable[TiedVolume], claims: Iterable[Object], subject: str) -> list[Diagnosis]:
+def stranded(tied: Iterable[TiedVolume], claims: Iterable[Object], subject: str) -> list[CheckResult]:
     """Warn of each tied volume, unless its claim ends with its pod, as that of an ephemeral volume does."""
     ephemeral = {
         name_of(claim)

@@ -10,17 +10,17 @@ from fivespot.core.decision.observation import MachineView, ProviderView
 from fivespot.core.decision.reclaim.manual import release_command
 from fivespot.core.decision.want.verdict import verdict_of
 from fivespot.core.tools.doctor import checks, fleet_health
-from fivespot.core.tools.doctor.checks import Diagnosis, Grade, warning
+from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, warning
 from fivespot.core.tools.doctor.groups import findings_of, for_each, sentence
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.remarks import remark_on
 from fivespot.core.tools.simulation.schedules import answering
 
 
-def needs_attention(fleet: Fleet, now: datetime) -> tuple[Diagnosis, ...]:
+def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
     """Return the findings with their remedies, failures first. None quotes a refused value, such as a key."""
     machines, known = [each.view for each in fleet.machines], _providers(fleet)
-    providers = [each for each in checks.providers(known, now) if each.level is not Grade.OK]
+    providers = [each for each in checks.providers(known, now) if each.level is not CheckLevel.OK]
     # A provider without an answer is one finding, not also one for its machines.
     repeated = _unresolved_reasons(machines) if providers else set()
     repeated.add(fleet_health.HELD)  # `_awaiting_release` has a shorter text
@@ -36,14 +36,14 @@ def needs_attention(fleet: Fleet, now: datetime) -> tuple[Diagnosis, ...]:
         *(each for each in fleet_health.problems(fleet.machines, known, now) if each.subject not in repeated),
         *_awaiting_release(machines),
     ]
-    return tuple(sorted(checks.shortened(found), key=lambda each: each.level is not Grade.FAILED))
+    return tuple(sorted(checks.shortened(found), key=lambda each: each.level is not CheckLevel.FAILED))
 
 
-def holdups(fleet: Fleet, now: datetime) -> tuple[Diagnosis, ...]:
+def holdups(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
     """Return the findings that a machine does not follow its target, or a schedule not its clock."""
     known = _providers(fleet)
     answering_now = {key: each for key, each in known.items() if verdict_of(each, key[1]).resolved}
-    late = (each for each in checks.providers(answering_now, now) if each.level is not Grade.OK)
+    late = (each for each in checks.providers(answering_now, now) if each.level is not CheckLevel.OK)
     subjects = (fleet_health.OUTDATED, reasons.LENT_TOO_LONG, reasons.PAUSED)
     found = fleet_health.problems(fleet.machines, known, now)
     return (*late, *(each for each in found if each.subject in subjects))
@@ -69,14 +69,14 @@ def _unresolved_reasons(machines: Sequence[MachineView]) -> set[str | None]:
     return {spot.reason for spot in spots if spot and not spot.resolved} - {reasons.PROVIDER_UNREADABLE}
 
 
-def _grade(reason: str) -> Grade:
+def _grade(reason: str) -> CheckLevel:
     return checks.level_of(reasons.row_of(reason).severity)
 
 
-def _invalid(machines: Sequence[MachineView]) -> Iterator[Diagnosis]:
+def _invalid(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
     for machine in machines:
         for problem in machine.problems[:1]:
-            yield Diagnosis(
+            yield CheckResult(
                 _grade(reasons.REFERENCES_INVALID),
                 machine.metadata.key,
                 f"{problem.field} is invalid",
@@ -84,7 +84,7 @@ def _invalid(machines: Sequence[MachineView]) -> Iterator[Diagnosis]:
             )
 
 
-def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[Diagnosis]:
+def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
     """Yield the findings for the reclaims that only a person can end."""
     remarks = [
         remark_on(machine, fleet_health.HELD, f"stays out until it is released: {hold.reason}")
@@ -93,4 +93,4 @@ def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[Diagnosis]:
     ]
     for each in findings_of(remarks, fleet_health.HELD):
         message, fix = sentence(each, glue=" "), for_each(each.machines, release_command)
-        yield Diagnosis(_grade(fleet_health.HELD), "Reclaimed", message, fix, each.machines)
+        yield CheckResult(_grade(fleet_health.HELD), "Reclaimed", message, fix, each.machines)

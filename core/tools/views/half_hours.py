@@ -37,7 +37,7 @@ _Piece: TypeAlias = tuple[Activity | None, timedelta, timedelta]
 
 
 @attrs.frozen(kw_only=True)
-class Row:
+class DayRow:
     """One day, and the hours for which one machine is lent on it."""
 
     day: Day
@@ -45,7 +45,7 @@ class Row:
     hours: float
 
 
-def rows(timeline: Timeline, start: datetime, end: datetime, timezone: str) -> Iterator[Row]:
+def rows(timeline: Timeline, start: datetime, end: datetime, timezone: str) -> Iterator[DayRow]:
     """Yield the days of a run from `start` to `end` in a zone."""
     layers = {None: timeline.unanswered} | {activity: timeline.spans(activity) for activity in Activity}
     for day in local_days(start, end, timezone):
@@ -55,7 +55,7 @@ def rows(timeline: Timeline, start: datetime, end: datetime, timezone: str) -> I
             for begins, ends in within(spans, day.start, day.end)
         )
         lent = hours_of(within(layers[Activity.LENT], day.start, day.end))
-        yield Row(day=day, cells=_cells(_columns(day), pieces), hours=lent)
+        yield DayRow(day=day, cells=_cells(_columns(day), pieces), hours=lent)
 
 
 @lru_cache(maxsize=2048)

@@ -37,7 +37,7 @@ _CAUSES: Final = {
 }
 
 
-class Result(Enum):
+class WindowOutcome(Enum):
     """One window at a glance. The value is for a legend."""
 
     LENT = "lent"
@@ -90,15 +90,15 @@ class HistoryReport:
         return total(sums for each in histories if (sums := each.month(self.month)) is not None)
 
 
-def result_of(window: Period) -> Result:
+def result_of(window: Period) -> WindowOutcome:
     """Return what a window was mostly."""
     if is_lost(window):
-        return Result.LOST
+        return WindowOutcome.LOST
     if window.unwatched or 2 * window.unknown > window.offered:
-        return Result.UNKNOWN
+        return WindowOutcome.UNKNOWN
     if window.lent >= _WHOLE * window.offered:
-        return Result.LENT
-    return Result.PARTLY_LENT if window.lent else Result.NOT_LENT
+        return WindowOutcome.LENT
+    return WindowOutcome.PARTLY_LENT if window.lent else WindowOutcome.NOT_LENT
 
 
 def fault_in_words(reason: str) -> str:
@@ -108,7 +108,7 @@ def fault_in_words(reason: str) -> str:
 
 def causes_of(period: Period) -> list[str]:
     """Return why a period was not lent: each fault, and then each other cause that is not negligible."""
-    if result_of(period) is Result.LENT and period.fault <= _NEGLIGIBLE * period.offered:
+    if result_of(period) is WindowOutcome.LENT and period.fault <= _NEGLIGIBLE * period.offered:
         return []
     others = sorted(_CAUSES, key=lambda use: -getattr(period, use))
     large = [use for use in others if getattr(period, use) > (1 - _WHOLE) * period.offered]

@@ -2,7 +2,7 @@
 
 import attrs
 
-from fivespot.core.tools.doctor.checks import Diagnosis
+from fivespot.core.tools.doctor.checks import CheckResult
 from fivespot.core.tools.outages import Outages
 from fivespot.core.tools.pauses import Pauses
 
@@ -12,11 +12,11 @@ class Obstacles:
     """The obstacles in one cluster. `unread` has what could not be checked, beside that of `outages`."""
 
     pauses: Pauses = attrs.field(factory=Pauses)
-    unread: tuple[Diagnosis, ...] = ()
+    unread: tuple[CheckResult, ...] = ()
     outages: Outages = attrs.field(factory=Outages)
 
     @property
-    def unchecked(self) -> tuple[Diagnosis, ...]:
+    def unchecked(self) -> tuple[CheckResult, ...]:
         """The checks that could not be made. With any, `status` gives no all-clear."""
         # With a leader, each machine whose Node was needed has a fault that says more.
         nodes = self.outages.unread_nodes if self.outages.no_leader else ()

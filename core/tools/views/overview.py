@@ -9,7 +9,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.api.machine_status import reason_of
-from fivespot.core.tools.doctor.checks import Diagnosis, Grade, shortened
+from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult, shortened
 from fivespot.core.tools.explanation import Explanation, verdicts
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.history import lost_windows
@@ -52,8 +52,8 @@ class Overview:
     live: bool
     totals: Mapping[Activity, int]
     groups: tuple[Timeline, ...]
-    attention: tuple[Diagnosis, ...] = ()
-    unchecked: tuple[Diagnosis, ...] = ()
+    attention: tuple[CheckResult, ...] = ()
+    unchecked: tuple[CheckResult, ...] = ()
     scripted: bool = False
     warnings: tuple[str, ...] = ()
 
@@ -133,6 +133,6 @@ def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) 
         live=True,
         totals=Counter(activity_of(status.phase, status.decided_by) for status in statuses),
         groups=timelines(simulate(fleet, start=now, end=now + FORECAST), dict(_reported_causes(fleet))),
-        attention=tuple(sorted(findings, key=lambda each: each.level is not Grade.FAILED)),
+        attention=tuple(sorted(findings, key=lambda each: each.level is not CheckLevel.FAILED)),
         unchecked=obstacles.unchecked,
     )

@@ -15,7 +15,7 @@ MOST_COMBINED: Final = 5
 """Unknown answers of one machine whose combinations are all compared. Each one doubles the time."""
 
 
-class Unknown(NamedTuple):
+class UnknownAnswer(NamedTuple):
     """The answer of one provider. After an edit of its spec, it may give another answer than before."""
 
     key: ProviderKey
@@ -28,8 +28,8 @@ class Scenario:
 
     old: Fleet
     new: Fleet
-    unknowns: Mapping[str, frozenset[Unknown]]
-    answers: Mapping[Unknown, bool]
+    unknowns: Mapping[str, frozenset[UnknownAnswer]]
+    answers: Mapping[UnknownAnswer, bool]
 
     def condition(self, machine: str) -> str:
         """Return the answers that concern a machine, as a clause."""
@@ -43,21 +43,23 @@ def scenarios(old: Fleet, new: Fleet) -> Iterator[Scenario]:
     """Yield scenarios in which each machine meets each combination of its unknown answers."""
     specs = {each.key: provider_spec(each) for each in old.providers}
     edited = {it.key for it in new.providers if it.key in specs and specs[it.key] != provider_spec(it)}
-    unknowns: dict[str, frozenset[Unknown]] = {}
+    unknowns: dict[str, frozenset[UnknownAnswer]] = {}
     for fleet, changed in ((old, set[ProviderKey]()), (new, edited)):
         providers = Providers(fleet.providers)
         used = {key for each in fleet.machines if (key := each.provider_key)}
-        below = {key: {Unknown(it, it in changed) for it in _uncomputed(key, providers)} for key in used}
+        below = {
+            key: {UnknownAnswer(it, it in changed) for it in _uncomputed(key, providers)} for key in used
+        }
         for machine in fleet.machines:
             if machine.provider_key and (found := below[machine.provider_key]):
                 unknowns[machine.key] = unknowns.get(machine.key, frozenset()) | found
     # Unknowns that no machine combines share a bit, so a provider for each desk needs only two scenarios.
     sets = set(unknowns.values())
-    together: dict[Unknown, set[Unknown]] = {}
+    together: dict[UnknownAnswer, set[UnknownAnswer]] = {}
     for each in sets:
         for unknown in each:
             together.setdefault(unknown, set()).update(each)
-    bits: dict[Unknown, int] = {}
+    bits: dict[UnknownAnswer, int] = {}
     for unknown, others in sorted(together.items()):
         bits[unknown] = min(set(range(len(others))) - {bits.get(it) for it in others})
     for number in reversed(range(2 ** min(max(bits.values()) + 1, MOST_COMBINED) if bits else 0)):

@@ -24,7 +24,7 @@ _Causes = tuple[str, ...]
 """The cause of each change of a machine."""
 
 
-class Period(NamedTuple):
+class ActivitySpan(NamedTuple):
     """One activity from `start` up to, but without, `end`. `cause` is why; empty for a usual join."""
 
     start: datetime
@@ -48,7 +48,7 @@ class Timeline:
     names: tuple[str, ...]
     provider: ProviderKey | None
     timezone: str
-    periods: tuple[Period, ...]
+    periods: tuple[ActivitySpan, ...]
     unanswered: tuple[Interval, ...] = ()
 
     @property
@@ -144,7 +144,7 @@ def _waits_for_host(change: Change) -> bool:
     return change.after is Phase.PENDING and change.reason == reasons.HOST_SHARED
 
 
-def _periods(story: MachineStory, of_group: Sequence[_Causes]) -> Iterator[Period]:
+def _periods(story: MachineStory, of_group: Sequence[_Causes]) -> Iterator[ActivitySpan]:
     """Yield the periods of a group's first machine. A cause that is only its own is marked as an example."""
     changes = story.changes
     ends = [*(change.at for change in changes[1:]), story.end]
@@ -159,7 +159,7 @@ def _periods(story: MachineStory, of_group: Sequence[_Causes]) -> Iterator[Perio
             if cause and any(causes[index] != _said(change) for causes in of_group):
                 meaning = f"{meaning_of(change.reason)}. " if change.reason else ""
                 cause = f"{meaning}For example, {story.name}: {cause}"
-            yield Period(change.at, end, activity, cause)
+            yield ActivitySpan(change.at, end, activity, cause)
 
 
 def _without_answer(
@@ -184,7 +184,7 @@ def _of_provider(story: ProviderStory) -> Timeline:
         provider=(story.kind, story.namespace, story.name),
         timezone=story.timezone,
         periods=tuple(
-            Period(each.start, each.end, Activity.LENT if each.active else Activity.NOT_LENT)
+            ActivitySpan(each.start, each.end, Activity.LENT if each.active else Activity.NOT_LENT)
             for each in story.intervals
         ),
         unanswered=_unanswered(story),

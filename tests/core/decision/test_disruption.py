@@ -3,7 +3,7 @@
 import pytest
 
 from fivespot.core.api.common import OwnerReference
-from fivespot.core.decision.actions import Cause, DeletePod, EvictPod
+from fivespot.core.decision.actions import DeletePod, EvictPod, PodEndCause
 from fivespot.core.decision.knowledge import Present
 from tests.model.observations import (
     HOUR,
@@ -38,12 +38,15 @@ def _reclaimed():
 @pytest.mark.parametrize(
     ("made", "cause"),
     [
-        (lambda: look(leaving(*_PODS)), Cause.SCHEDULE),
-        (lambda: look(leaving(*_PODS, removal=shutdown(cause="Override"))), Cause.OPERATOR),
-        (lambda: look(leaving(*_PODS), NOW + HOUR), Cause.DRAIN_TIMEOUT),
-        (lambda: look(leaving(*_PODS, capi_machine=capi(deleting=True)), NOW + HOUR), Cause.DRAIN_TIMEOUT),
-        (lambda: look(_reclaimed()), Cause.RECLAIM),
-        (lambda: look(leaving_now(*_PODS, cluster=cluster(paused=True))), Cause.KILL_SWITCH),
+        (lambda: look(leaving(*_PODS)), PodEndCause.SCHEDULE),
+        (lambda: look(leaving(*_PODS, removal=shutdown(cause="Override"))), PodEndCause.OPERATOR),
+        (lambda: look(leaving(*_PODS), NOW + HOUR), PodEndCause.DRAIN_TIMEOUT),
+        (
+            lambda: look(leaving(*_PODS, capi_machine=capi(deleting=True)), NOW + HOUR),
+            PodEndCause.DRAIN_TIMEOUT,
+        ),
+        (lambda: look(_reclaimed()), PodEndCause.RECLAIM),
+        (lambda: look(leaving_now(*_PODS, cluster=cluster(paused=True))), PodEndCause.KILL_SWITCH),
     ],
 )
 def test_owner_or_pod_is_told_node_and_cause(made, cause):

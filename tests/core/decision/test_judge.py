@@ -9,12 +9,12 @@ import pytest
 from fivespot.adapters.telemetry.fleet import FleetGauges
 from fivespot.core.api.codec import encode
 from fivespot.core.api.common import Condition
-from fivespot.core.api.reasons import CONDITION_TYPES, REASONS, Severity
+from fivespot.core.api.reasons import CONDITION_TYPES, REASONS, ReasonSeverity
 from fivespot.core.decision.actions import Event
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.status.judge import as_wanted, judge
-from fivespot.core.tools.doctor.checks import Grade
+from fivespot.core.tools.doctor.checks import CheckLevel
 from fivespot.core.tools.doctor.fleet_health import problems
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.views.attention import needs_attention
@@ -25,7 +25,11 @@ from tests.support.builders import changed
 from tests.support.desks import EVENING, desks, nights, stored
 
 SCHEDULE, DESK = stored([nights(), *desks(1)])
-LEVELS = {Severity.WARNING: Grade.WARNING, Severity.FAULT: Grade.WARNING, Severity.FAILURE: Grade.FAILED}
+LEVELS = {
+    ReasonSeverity.WARNING: CheckLevel.WARNING,
+    ReasonSeverity.FAULT: CheckLevel.WARNING,
+    ReasonSeverity.FAILURE: CheckLevel.FAILED,
+}
 MORNING = EVENING + timedelta(hours=11, minutes=45)
 MINUTE = timedelta(minutes=1)
 NO_FAULT_BUT_LISTED = {"held", "second attempt", "drain blocked", "paused"}
@@ -77,7 +81,7 @@ def test_all_agree_on_every_reason(subtests: pytest.Subtests) -> None:
     rows += [(name, *exception) for name, row in REASONS.items() for exception in row.on.items()]
     for reason, of_type, severity in rows:
         with subtests.test(f"{reason} on {of_type}"):
-            document, fault = with_condition(of_type, reason), severity >= Severity.FAULT
+            document, fault = with_condition(of_type, reason), severity >= ReasonSeverity.FAULT
             machine = read_machine(document)
             state = as_wanted("Active", {each.type: each for each in machine.status.conditions})
             assert (state[:2] == ("False", reason)) is fault
@@ -123,7 +127,7 @@ def test_all_agree_on_every_situation(situation: str) -> None:
     if state == "False":
         assert doctor[reason] is LEVELS[REASONS[reason].severity]
     else:
-        assert Grade.FAILED not in doctor.values()
+        assert CheckLevel.FAILED not in doctor.values()
     assert counted["machines_not_joining"] == (situation in NOT_JOINING)
     assert counted["machines_drain_blocked"] == (situation == "drain blocked") == ("DrainBlocked" in doctor)
     assert counted["machines_lent_too_long"] == (situation == "late") == ("LentTooLong" in doctor)

@@ -11,7 +11,7 @@ from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.node.notice import withdraw_notice
 from fivespot.core.decision.observation import AGENT_STEP, Failure
 from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, AGENT_TAINT
-from fivespot.core.protocol.keys import NodeStep, Place, removed_by
+from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 from tests.model.observations import (
     MARK,
     NOW,
@@ -84,7 +84,7 @@ def test_startup_taint_stays_until_the_agent_watches(
     assert condition(made.status, "NodeTainted").reason != "TaintOwnershipConflict"
 
 
-@pytest.mark.parametrize("key", removed_by(NodeStep.LEAVE, Place.TAINT))
+@pytest.mark.parametrize("key", removed_by(NodeStep.LEAVE, KeyLocation.TAINT))
 def test_node_that_stays_without_5spot_loses_the_taint(key: str) -> None:
     (action,) = withdraw_notice(node(taints=(taint(), taint(key))).value)
     assert isinstance(action, SetTaints)

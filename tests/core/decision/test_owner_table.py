@@ -14,11 +14,11 @@ from fivespot.core.decision.knowledge import Present
 from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import HeartbeatAge, Observation
 from fivespot.core.decision.owner.host import HostReport
-from fivespot.core.decision.plain_node.owner import owner_of
+from fivespot.core.decision.plain_node.owner import owner_facts
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.instant import format_instant
 from fivespot.core.protocol.duties import AWAY_FOR
-from fivespot.core.protocol.heartbeat import Answer, of_duty
+from fivespot.core.protocol.heartbeat import OwnerReport, of_duty
 from tests.model import model
 from tests.model.model import NOW
 from tests.model.observations import actions, condition
@@ -27,7 +27,7 @@ from tests.model.plain_node import states
 SECOND, MINUTE, HOUR, WEEK = (timedelta(**{unit: 1}) for unit in ("seconds", "minutes", "hours", "weeks"))
 MACHINE = model.machine(node={"name": states.NODE}, reclaim={"awayFor": "10m"})
 _LISTED = confirmation(agent_file(MACHINE.spec))
-AWAY = (_LISTED | of_duty(AWAY_FOR, answer=Answer.AWAY)).words
+AWAY = (_LISTED | of_duty(AWAY_FOR, answer=OwnerReport.AWAY)).words
 THERE = (_LISTED | of_duty(AWAY_FOR)).words
 UNASKED = {names.WANTED_UNTIL: None}
 
@@ -64,7 +64,7 @@ def desk(
 
 def report(obs: Observation) -> HostReport:
     node, since = obs.node.value, obs.machine.status.lent_since
-    return owner_of(obs, node, since, NOW, DEFAULT_POLICY)
+    return owner_facts(obs, node, since, NOW, DEFAULT_POLICY)
 
 
 def waits(obs: Observation) -> bool:

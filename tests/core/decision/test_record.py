@@ -12,19 +12,19 @@ from fivespot.core.api.common import Condition
 from fivespot.core.api.machine_record import MachineRecord, Period, Use
 from fivespot.core.decision.observation import Unseen
 from fivespot.core.decision.record.stretches import SeenNow, stretches_since
-from fivespot.core.decision.record.sums import State, Stretch, is_sound, total, with_stretches
+from fivespot.core.decision.record.sums import Stretch, UseAndReason, is_sound, total, with_stretches
 from fivespot.core.zones import zone
 from tests.support.records import ASLEEP, HOUR, LENT, OUT, OWNER
 
 EVENING = datetime(2026, 3, 2, 19, tzinfo=UTC)
-UNWATCHED = State(Use.UNWATCHED)
+UNWATCHED = UseAndReason(Use.UNWATCHED)
 
 
 def at(hours: float) -> datetime:
     return EVENING + hours * HOUR
 
 
-def record(state: State, *, due: float | None = None, since: datetime = EVENING) -> MachineRecord:
+def record(state: UseAndReason, *, due: float | None = None, since: datetime = EVENING) -> MachineRecord:
     changes = at(due) if due is not None else None
     return MachineRecord(
         counted_until=since, use=state.use.value, reason=state.reason, offer_changes_at=changes

@@ -3,7 +3,7 @@
 from datetime import UTC, datetime
 
 from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, UNLOCK
-from fivespot.core.protocol.heartbeat import Answer, Heartbeat, of_duty, read_heartbeat
+from fivespot.core.protocol.heartbeat import Heartbeat, OwnerReport, of_duty, read_heartbeat
 
 RELEASED = "1a2b3c4d logind owner-first away-for owner-away no-keep-awake memory-short end=a end=b"
 AT = datetime(2026, 3, 2, 18, 0, 0, 500, tzinfo=UTC)
@@ -13,7 +13,7 @@ def test_parts_give_the_released_text_and_back():
     beat = (
         Heartbeat(memory_short=True, pods_to_end=frozenset("ba"))
         | of_duty(KEEP_AWAKE, works=False)
-        | of_duty(AWAY_FOR, answer=Answer.AWAY)
+        | of_duty(AWAY_FOR, answer=OwnerReport.AWAY)
         | Heartbeat(digest="1a2b3c4d", fulfilled=frozenset({UNLOCK}), owner_first=True)
     )
     assert beat.text(AT) == f"{RELEASED} 2026-03-02T18:00:00Z"

@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from fivespot.core import names
-from fivespot.core.protocol.keys import TABLE, Place, Writer
+from fivespot.core.protocol.keys import TABLE, KeyLocation, Writer
 from tests.cli.running import ROOT
 
 _TAINT = "kubelets register with taints, and a person must always be able to close a Node"
@@ -41,10 +41,10 @@ OF_KUBELET = {names.LENT, names.AGENT_LABEL}
 _POLICY, _ = yaml.safe_load_all((ROOT / "deploy/node-agent/admission.yaml").read_text())
 _VARIABLES = {each["name"]: each["expression"] for each in _POLICY["spec"]["variables"]}
 _LISTS = {
-    (Writer.AGENT, Place.ANNOTATION): ["heartbeat"],
-    (Writer.REQUESTER, Place.ANNOTATION): ["keys", "kept"],
-    (Writer.CONTROLLER, Place.ANNOTATION): ["annotationsOfController", "list"],
-    (Writer.CONTROLLER, Place.LABEL): ["labelsOfController"],
+    (Writer.AGENT, KeyLocation.ANNOTATION): ["heartbeat"],
+    (Writer.REQUESTER, KeyLocation.ANNOTATION): ["keys", "kept"],
+    (Writer.CONTROLLER, KeyLocation.ANNOTATION): ["annotationsOfController", "list"],
+    (Writer.CONTROLLER, KeyLocation.LABEL): ["labelsOfController"],
 }
 
 

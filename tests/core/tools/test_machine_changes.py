@@ -6,7 +6,7 @@ from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.want.override import Override
 from fivespot.core.names import AGENT_LABEL, FINALIZER, MEMORY_TAINT, ORPHAN, OVERRIDE
-from fivespot.core.protocol.keys import NodeStep, Place, removed_by
+from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 from fivespot.core.tools.machine_changes import (
     finalizer_patch,
     kinds_that_stay,
@@ -87,5 +87,5 @@ def test_uninstall_names_the_temporary_marks_of_nodes() -> None:
     assert (taints, cordon) == (["taint", "node", "node", f"{MEMORY_TAINT}-"], ["uncordon", "node"])
     assert labels[:4] == ["label", "node", "node", "calm"]
     assert {*labels[4:]} == {
-        f"{key}-" for key in removed_by(NodeStep.LEAVE, Place.LABEL) if key != AGENT_LABEL
+        f"{key}-" for key in removed_by(NodeStep.LEAVE, KeyLocation.LABEL) if key != AGENT_LABEL
     }

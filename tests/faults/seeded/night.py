@@ -11,7 +11,7 @@ from random import Random
 from typing import Any
 
 from fivespot.adapters.apiserver.requests import RequestInfo
-from fivespot.adapters.apiserver.store import Revision, Store
+from fivespot.adapters.apiserver.store import ObjectStore, Revision
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core.names import (
     MACHINE_API_VERSION,
@@ -257,12 +257,12 @@ class Night:
         request = {RECLAIM_REQUESTED: "true", RECLAIM_REQUESTED_AT: at}
         self._annotate(self.cluster_of(name).child.world.store, "nodes", self.here.node(name), request)
 
-    def _annotate(self, store: Store, label: str, item: Object, more: dict[str, str]) -> None:
+    def _annotate(self, store: ObjectStore, label: str, item: Object, more: dict[str, str]) -> None:
         meta = item["metadata"] | {"annotations": annotations_of(item) | more}
         fields = {"f:metadata": {"f:annotations": {f"f:{key}": {} for key in more}}}
         self._put(store, label, item | {"metadata": meta}, fields)
 
-    def _put(self, store: Store, label: str, item: Object, fields: Object) -> None:
+    def _put(self, store: ObjectStore, label: str, item: Object, fields: Object) -> None:
         """Store a user's change with its entry in `managedFields`, as a real API server does."""
         meta = item["metadata"]
         entry = {"manager": "user", "operation": "Update", "apiVersion": item["apiVersion"]}

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from random import Random
 from typing import Any
 
-from fivespot.adapters.apiserver.store import Revision, Store
+from fivespot.adapters.apiserver.store import ObjectStore, Revision
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core.instant import format_instant
 from fivespot.core.names import DRAIN, RECLAIM_HOLD, RECLAIM_RELEASE, RECLAIM_REQUESTED, RECLAIM_REQUESTED_AT
@@ -279,7 +279,7 @@ class Office:
         if capi.get("status", {}).get("nodeRef") and not self.desks[RECLAIMED].held:
             self.here.others.delete(CAPI, (NAMESPACE, RECLAIMED))
 
-    def _repeat_changes(self, before: Store, store: Store) -> None:
+    def _repeat_changes(self, before: ObjectStore, store: ObjectStore) -> None:
         """Let providers, kubelets, agents and owners write again what a restore has lost."""
         plain = {("", name): desk.plain for name, desk in self.desks.items() if desk.plain}
         for label in (SCHEDULES, CLUSTERS, "nodes"):
@@ -382,6 +382,6 @@ def has_hold(machine: Object) -> bool:
     )
 
 
-def _edit(store: Store, label: str, key: tuple[str, str], **metadata: Any) -> None:
+def _edit(store: ObjectStore, label: str, key: tuple[str, str], **metadata: Any) -> None:
     if (item := store.get(label, key)) is not None:
         store.put(label, key, {**item, "metadata": {**item["metadata"], **metadata}})

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING, Final
 from fivespot.core.api.machine_spec import DrainTimeout
 from fivespot.core.decision import actions as act
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
-from fivespot.core.decision.node.drain import owner_of
+from fivespot.core.decision.node.drain import controller_of
 from fivespot.core.decision.phase import RESTING
 from fivespot.core.names import CLAIMED_BY, CONSENT, CORDONED_BY, NODE_MACHINE
 from fivespot.core.protocol.keys import NodeStep
@@ -78,7 +78,7 @@ def a_loan_ends_only_on_a_closed_and_drained_node(seen: "Seen") -> str | None:
     waiting = {entry.owner for entry in seen.obs.returning}
     left = [pod for pod in pods.value if states.works(pod) and (seen.urgent or not pod.skips_drain)]
     holds = seen.obs.machine.intent.on_drain_timeout is DrainTimeout.HOLD and not seen.urgent
-    return next((pod.name for pod in left if holds or owner_of(pod) not in waiting), None)
+    return next((pod.name for pod in left if holds or controller_of(pod) not in waiting), None)
 
 
 def only_the_owner_overrules_hold(seen: "Seen") -> str | None:

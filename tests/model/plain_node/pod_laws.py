@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Final
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import ReclaimState
 from fivespot.core.decision import actions as act
-from fivespot.core.decision.node.drain import owner_of
+from fivespot.core.decision.node.drain import controller_of
 from fivespot.core.decision.observation import PodView
 from tests.model.plain_node import owner_laws, states
 
@@ -58,7 +58,7 @@ def no_loan_ends_with_time_left_for_a_sleeping_pod(life: "Life", action: act.Act
 
 def each_pod_on_a_closed_node_has_its_own_time(life: "Life", action: act.Action) -> bool:
     pod = states.ended_by(life.fake.pods, action)
-    overdue = pod is not None and action.why.cause is act.Cause.DRAIN_TIMEOUT
+    overdue = pod is not None and action.why.cause is act.PodEndCause.DRAIN_TIMEOUT
     return overdue and not life.lent and _has_time_left(life, pod)
 
 
@@ -75,7 +75,11 @@ def only_force_ends_a_pod_that_skips_drains(life: "Life", action: act.Action) ->
     pod = states.ended_by(life.fake.pods, action)
     if life.cache or pod is None or not pod.skips_drain:
         return False
-    forced = action.why.cause in (act.Cause.RECLAIM, act.Cause.KILL_SWITCH, act.Cause.HOST_STOPS)
+    forced = action.why.cause in (
+        act.PodEndCause.RECLAIM,
+        act.PodEndCause.KILL_SWITCH,
+        act.PodEndCause.HOST_STOPS,
+    )
     return not (forced if life.lent else life.host_is_killed)
 
 
@@ -111,7 +115,7 @@ def pods_on_a_closed_node_are_reported(life: "Life") -> bool:
         return False  # these come first
     if not life.fake.node.reachable and all(pod.deleting for pod in pods):
         return found.reason != "PodsWaitForHost" or not all(_name(pod) in found.message for pod in pods)
-    return not any(_name(pod) in found.message or owner_of(pod) in found.message for pod in pods)
+    return not any(_name(pod) in found.message or controller_of(pod) in found.message for pod in pods)
 
 
 def no_pod_of_the_last_loan_is_blamed(life: "Life") -> bool:

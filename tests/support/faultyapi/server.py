@@ -22,7 +22,7 @@ from fivespot.adapters.apiserver.handler import status_response
 from fivespot.adapters.apiserver.operations import Content, perform
 from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.server import ApiServer
-from fivespot.adapters.apiserver.store import Store
+from fivespot.adapters.apiserver.store import ObjectStore
 from fivespot.adapters.apiserver.world import ApiTarget
 from fivespot.adapters.kube.client.gateway import Gateway
 from tests.support.controlplane.ports import free_ports
@@ -92,7 +92,7 @@ class FakeApi(ApiServer):
         self.audit: list[Entry] = []
         self.problems: list[Exception] = []
         self.authorizer: Callable[[str, RequestInfo], bool] | None = None
-        self.stale: Store | None = None
+        self.stale: ObjectStore | None = None
         self._now = now
 
     async def start(self) -> None:
@@ -125,13 +125,13 @@ class FakeApi(ApiServer):
         store._pages.clear()
         store.oldest = store.revision
 
-    def snapshot(self) -> Store:
+    def snapshot(self) -> ObjectStore:
         """Return a copy of all objects and their version."""
-        made = Store()
+        made = ObjectStore()
         _copy(self.world.store, made)
         return made
 
-    def restore(self, snapshot: Store) -> None:
+    def restore(self, snapshot: ObjectStore) -> None:
         """Go back to a snapshot, as a restore of etcd does. Stop the server first."""
         _copy(snapshot, self.world.store)
         self.compact()
@@ -248,7 +248,7 @@ async def fake_api(
         raise ExceptionGroup("the fake API server did not know what to do", server.problems)
 
 
-def _copy(source: Store, target: Store) -> None:
+def _copy(source: ObjectStore, target: ObjectStore) -> None:
     target._objects = {resource: dict(objects) for resource, objects in source._objects.items()}
     target.revision = source.revision
 

@@ -7,7 +7,7 @@ import copy
 from collections.abc import Callable
 from typing import Any
 
-from fivespot.adapters.apiserver.store import Revision, Store
+from fivespot.adapters.apiserver.store import ObjectStore, Revision
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.core import names
 from tests.support import builders
@@ -157,7 +157,7 @@ class PlainNode:
         at = self.server.world.now()
         self.change(annotations={names.RECLAIM_REQUESTED: "true", names.RECLAIM_REQUESTED_AT: at})
 
-    def repeat_changes(self, before: Store) -> None:
+    def repeat_changes(self, before: ObjectStore) -> None:
         """Let the users write again what a restore has lost. The controller's changes stay lost."""
         meta = (before.get("nodes", ("", self.name)) or self.body)["metadata"]
         request = {key: value for key, value in _annotations({"metadata": meta}).items() if "reclaim" in key}

@@ -17,7 +17,7 @@ from fivespot.core.decision.node.cordon import uncordon
 from fivespot.core.decision.node.labels import withdraw_labels
 from fivespot.core.decision.node.notice import withdraw_notice
 from fivespot.core.decision.observation import owned_by
-from fivespot.core.decision.phase import Phase, Presence
+from fivespot.core.decision.phase import Existence, Phase
 from fivespot.core.decision.plan import ConditionState, Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.returned import awaits_finalizer, drop_finalizer, hold_after_reclaim, why_not_lent
@@ -38,10 +38,10 @@ def finish(context: CapiContext) -> Plan:
     )
     until = record.hold_until if record is not None else None
     doubt = f"; {settled.doubt}" if settled.doubt else ""
-    state = None if context.target.decider is Decider.DELETED else Presence.GONE
+    state = None if context.target.decider is Decider.DELETED else Existence.GONE
     if context.target.decider is Decider.KILL_SWITCH and Role.MACHINE in context.foreign:
         meta = context.machine.metadata
-        state, reason = Presence.FAILING, reasons.NAME_CONFLICT
+        state, reason = Existence.FAILING, reasons.NAME_CONFLICT
         message = messages.not_ours_to_kill(meta.namespace, meta.name)
     return Plan(
         state=state,

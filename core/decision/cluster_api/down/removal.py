@@ -28,7 +28,7 @@ from fivespot.core.decision.node.deadlines import current_removal, must_be_store
 from fivespot.core.decision.node.disruption import REPLACEMENT
 from fivespot.core.decision.node.drain import has_to_go, unstoppable_pods
 from fivespot.core.decision.node.leaving import leaving, not_begun
-from fivespot.core.decision.phase import Presence
+from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.decision.records import new_reclaim, reclaim_events, reclaim_record
@@ -59,7 +59,7 @@ def plan_replacement(context: CapiContext, kept: Plan) -> Plan:
     )
     shutdown = attrs.evolve(current_removal(going), cause=REPLACEMENT)
     plan = _store_removal(going, shutdown) or _drain(going, shutdown)
-    return attrs.evolve(plan, state=Presence.JOINING, provisioning=kept.provisioning)
+    return attrs.evolve(plan, state=Existence.JOINING, provisioning=kept.provisioning)
 
 
 def _cannot_begin(context: CapiContext) -> Plan | None:

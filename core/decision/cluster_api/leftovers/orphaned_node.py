@@ -22,7 +22,7 @@ from fivespot.core.decision.knowledge import Absent, Unknown, gone, value_of
 from fivespot.core.decision.lending import is_lent, owner_waits
 from fivespot.core.decision.node.cordon import cordoned_by_us
 from fivespot.core.decision.node.deadlines import drain_deadline, has_timed_out
-from fivespot.core.decision.node.drain import NEVER_GONE, drain_of, has_to_go, owner_of
+from fivespot.core.decision.node.drain import NEVER_GONE, controller_of, drain_of, has_to_go
 from fivespot.core.decision.node.drain_step import (
     DETACHING,
     after_timeout,
@@ -192,7 +192,7 @@ def _drain(context: CapiContext, step: Settlement, node: NodeView, deadline: dat
     running = [pod for pod in pods or () if urgent and has_to_go(pod) and not pod.deleting]
     if not late and pods is None:
         return step
-    if not late and any(owner_of(pod) not in never_gone for pod in (*drain.remaining, *running)):
+    if not late and any(controller_of(pod) not in never_gone for pod in (*drain.remaining, *running)):
         ends = pod_deletions(context, node) if urgent else evictions(context, drain, node)
         return attrs.evolve(step, groups=groups_of(best_effort(*ends)))
     # Without its Node, the kubelet could not report its unmounts.

@@ -29,7 +29,7 @@ from fivespot.core.decision.lending import decided_by_override
 from fivespot.core.decision.messages import RUN_DOCTOR, host_in_use
 from fivespot.core.decision.node.deadlines import has_timed_out
 from fivespot.core.decision.observation import DependentView, Slot
-from fivespot.core.decision.phase import RESTING, Phase, Presence
+from fivespot.core.decision.phase import RESTING, Existence, Phase
 from fivespot.core.decision.plan import ConditionState, Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.names import HOST_IN_USE
@@ -41,7 +41,7 @@ _REFUSALS: Final = (reasons.MACHINE_CREATION_FAILED, reasons.PERMISSION_DENIED, 
 def _pending(context: CapiContext, reason: str, message: str, **more: Any) -> Plan:
     """Return a plan for a machine that does not exist yet."""
     plan = Plan(
-        state=Presence.JOINING,
+        state=Existence.JOINING,
         reason=reason,
         message=message,
         reclaim=reclaim_record(context),
@@ -59,7 +59,7 @@ def _unreadable(context: CapiContext) -> Plan | None:
         return None
     text = messages.unreadable(unknown.why)
     # In a resting phase, no object existed.
-    state = Presence.JOINING if context.status.phase in RESTING else None
+    state = Existence.JOINING if context.status.phase in RESTING else None
     ready = ConditionState("Unknown", unknown.reason, unknown.why)
     return _pending(context, unknown.reason, text, state=state, machine_ready=ready, if_stalled=RUN_DOCTOR)
 
@@ -77,7 +77,7 @@ def _refused(context: CapiContext) -> Plan | None:
         return None
     if not isinstance(context.capi, Absent) or status.machine_ref or status.shutdown or _gate(context):
         return None
-    return _without_objects(context, _pending(context, ready.reason, "", state=Presence.FAILING))
+    return _without_objects(context, _pending(context, ready.reason, "", state=Existence.FAILING))
 
 
 def _without_objects(context: CapiContext, plan: Plan) -> Plan:

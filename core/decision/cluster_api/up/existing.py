@@ -15,7 +15,7 @@ from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.messages import paused
 from fivespot.core.decision.observation import CapiMachineView, NodeView
-from fivespot.core.decision.phase import RESTING, Presence
+from fivespot.core.decision.phase import RESTING, Existence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort
 from fivespot.core.decision.records import last_node, node_reference
 from fivespot.core.deprecated.removal import cancelled_shutdown
@@ -25,7 +25,7 @@ def keep_machine(
     context: CapiContext,
     capi: CapiMachineView,
     node: NodeView | None,
-    state: Presence | None,
+    state: Existence | None,
     reason: str,
     message: str,
     wakes: tuple[datetime, ...] = (),

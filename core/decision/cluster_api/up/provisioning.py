@@ -14,7 +14,7 @@ from fivespot.core.decision.cluster_api.up.creation import WITHOUT_MACHINE
 from fivespot.core.decision.cluster_api.up.existing import keep_machine, was_ready
 from fivespot.core.decision.knowledge import Unknown, value_of
 from fivespot.core.decision.observation import CapiMachineView
-from fivespot.core.decision.phase import Phase, Presence
+from fivespot.core.decision.phase import Existence, Phase
 from fivespot.core.decision.plan import ConditionState, Plan
 from fivespot.core.instant import later
 
@@ -31,7 +31,7 @@ def _active(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     if node is None or not node.ready:
         return None
     return keep_machine(
-        context, capi, node, Presence.JOINED, reasons.RECONCILE_SUCCEEDED, shared.node_ready(node.name)
+        context, capi, node, Existence.JOINED, reasons.RECONCILE_SUCCEEDED, shared.node_ready(node.name)
     )
 
 
@@ -42,7 +42,7 @@ def _node_unknown(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     why, failure = context.node, failure_of(context, capi)
     text = f"{messages.machine_failed(capi.metadata.name, failure)}; {why.why}" if failure else why.why
     possible = {Phase.PENDING.value, Phase.ACTIVE.value, *((Phase.ERROR.value,) if failure else ())}
-    state = Presence.JOINED if was_ready(context) else Presence.JOINING
+    state = Existence.JOINED if was_ready(context) else Existence.JOINING
     plan = keep_machine(
         context, capi, None, None if context.status.phase in possible else state, why.reason, text
     )
@@ -55,28 +55,28 @@ def _provisioning(context: CapiContext, capi: CapiMachineView) -> Plan:
     node, name = value_of(context.node), capi.metadata.name
     if was_ready(context) and node is not None:
         message = shared.node_not_ready(node.name)
-        return keep_machine(context, capi, node, Presence.JOINED, reasons.NODE_NOT_READY, message)
+        return keep_machine(context, capi, node, Existence.JOINED, reasons.NODE_NOT_READY, message)
     if was_ready(context):
-        return _node_not_found(context, capi, Presence.JOINED)
+        return _node_not_found(context, capi, Existence.JOINED)
     if node is not None or context.status.node_ref is not None:
         text = messages.waiting_for_ready(node.name) if node else messages.waiting_for_node(name)
-        plan = keep_machine(context, capi, node, Presence.JOINING, reasons.PROVISIONING, text)
+        plan = keep_machine(context, capi, node, Existence.JOINING, reasons.PROVISIONING, text)
         return attrs.evolve(plan, if_stalled=messages.describe_machine(capi.metadata.namespace, name))
     started = capi.metadata.created_at
     due = later(started, context.policy.provisioning_timeout) if started is not None else None
     if due is not None and context.now >= due:
         if capi.node_name:
-            return _node_not_found(context, capi, Presence.JOINING)
+            return _node_not_found(context, capi, Existence.JOINING)
         minutes = int(context.policy.provisioning_timeout.total_seconds() // 60)
         advice = messages.describe_machine(capi.metadata.namespace, name)
         text = with_provider_error(context, f"{messages.no_node(name, minutes, capi.provider_id)} {advice}")
-        return keep_machine(context, capi, node, Presence.JOINING, reasons.PROVISIONING_TIMED_OUT, text)
+        return keep_machine(context, capi, node, Existence.JOINING, reasons.PROVISIONING_TIMED_OUT, text)
     wakes = (due,) if due is not None else ()
     text = with_provider_error(context, messages.waiting_for_node(name))
-    return keep_machine(context, capi, node, Presence.JOINING, reasons.PROVISIONING, text, wakes)
+    return keep_machine(context, capi, node, Existence.JOINING, reasons.PROVISIONING, text, wakes)
 
 
-def _node_not_found(context: CapiContext, capi: CapiMachineView, state: Presence) -> Plan:
+def _node_not_found(context: CapiContext, capi: CapiMachineView, state: Existence) -> Plan:
     recorded = context.status.node_ref
     name = capi.node_name or (recorded.name if recorded is not None else "")
     text = messages.node_not_in_cluster(capi.metadata.name, name)

@@ -18,7 +18,7 @@ from fivespot.core.decision.cluster_api.up.existing import had_node, keep_machin
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.messages import RUN_DOCTOR
 from fivespot.core.decision.observation import CapiMachineView
-from fivespot.core.decision.phase import Presence
+from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plan import Plan, ask, required
 from fivespot.core.instant import later
 from fivespot.core.names import FIELD_MANAGER, SKIP_REMEDIATION
@@ -84,7 +84,7 @@ def replace_failed(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     if not failure or isinstance(context.obs.node, Unknown):
         return None
     text = messages.machine_failed(capi.metadata.name, failure)
-    plan = _keep(context, capi, reasons.MACHINE_CREATION_FAILED, text, Presence.FAILING)
+    plan = _keep(context, capi, reasons.MACHINE_CREATION_FAILED, text, Existence.FAILING)
     return plan if _may_have_joined(context, capi) else _replace(context, capi, plan, at_once=False)
 
 
@@ -104,7 +104,7 @@ def _keep(
     capi: CapiMachineView,
     reason: str,
     message: str,
-    state: Presence = Presence.JOINING,
+    state: Existence = Existence.JOINING,
 ) -> Plan:
     return keep_machine(context, capi, value_of(context.node), state, reason, message)
 

@@ -19,7 +19,7 @@ from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.agent.owner.status import LAST_RESORT, status_lines
 from fivespot.core.protocol.duties import UNLOCK
 from fivespot.core.protocol.pods import ClosedPods
-from fivespot.core.protocol.request import Cause
+from fivespot.core.protocol.request import RequestCause
 from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
 from tests.core.agent.owner.test_status import BUSY, JOINED, KEPT, LENT, MORNING, loan, requested
 
@@ -31,7 +31,7 @@ NO_REQUEST = "No request is waiting"
 BEGUN = "has begun this loan"
 NOT_ASKED = "does not ask for it"
 UNDELIVERED = "it has not reached the cluster"
-HELD = attrs.evolve(CLOSED, hold=Cause.PRESENCE)
+HELD = attrs.evolve(CLOSED, hold=RequestCause.PRESENCE)
 AT_REST = (NOT_LENT, LISTED, NO_REQUEST, NOT_ASKED)
 STATUS = {
     "lent": (loan(LENT, sleep=Sleep.BLOCKED), IS_LENT, LISTED, NO_REQUEST, BEGUN, "does not go to sleep"),
@@ -99,7 +99,7 @@ STATUS = {
         "does not manage",
     ),
     "held, with a pod": (
-        loan(attrs.evolve(BUSY, hold=Cause.PRESENCE, away_for=ASKED.away_for)),
+        loan(attrs.evolve(BUSY, hold=RequestCause.PRESENCE, away_for=ASKED.away_for)),
         NOT_LENT,
         LISTED,
         NO_REQUEST,
@@ -107,14 +107,14 @@ STATUS = {
         "away for 1m",
     ),
     "lent, with an old hold": (
-        loan(attrs.evolve(LENT, hold=Cause.BY_HAND)),
+        loan(attrs.evolve(LENT, hold=RequestCause.BY_HAND)),
         IS_LENT,
         LISTED,
         NO_REQUEST,
         BEGUN,
     ),
     "requested from Cluster API": (
-        loan(attrs.evolve(requested(JOINED, 1), hold=Cause.BY_HAND)),
+        loan(attrs.evolve(requested(JOINED, 1), hold=RequestCause.BY_HAND)),
         IS_LENT,
         LISTED,
         "is unanswered",

@@ -2,14 +2,14 @@
 
 import pytest
 
-from fivespot.core.agent.owner.load import WINDOW, Usage
+from fivespot.core.agent.owner.load import WINDOW, ProcessorUsage
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.api.cores import cores_in
 
 
 def signs(*spans: tuple[int, float], limit: float = 0.5) -> list[Sign | None]:
     """Return the sign after each second of these spans, in which the owner uses so many cores."""
-    usage, counter, found = Usage().after(0, {"user.slice": 1e6}), 1e6, []
+    usage, counter, found = ProcessorUsage().after(0, {"user.slice": 1e6}), 1e6, []
     for cores in (cores for seconds, cores in spans for _ in range(seconds)):
         counter += cores
         usage = usage.after(len(found) + 1, {"user.slice": counter})
@@ -34,18 +34,20 @@ def test_short_burst_does_not_count_and_a_long_one_ends() -> None:
 
 
 def test_window_begins_again_after_a_suspend() -> None:
-    woken = Usage().after(0, {"a": 0}).after(30, {"a": 0}).after(3600, {"a": 0})
+    woken = ProcessorUsage().after(0, {"a": 0}).after(30, {"a": 0}).after(3600, {"a": 0})
     assert (woken.sign(0.5), woken.after(3602, {"a": 16}).sign(0.5)) == (Sign.UNKNOWN, Sign.LOAD)
 
 
 def test_load_is_averaged_over_all_of_a_longer_time() -> None:
-    assert Usage().cores == 0
-    assert Usage().after(0, {"a": 0}).after(20, {"a": 20}).after(40, {"a": 40}).cores == 1
+    assert ProcessorUsage().cores == 0
+    assert ProcessorUsage().after(0, {"a": 0}).after(20, {"a": 20}).after(40, {"a": 40}).cores == 1
 
 
 def test_only_the_growth_of_a_known_group_counts() -> None:
     usage = (
-        Usage().after(0, {"a": 500, "gone": 900, "anew": 700}).after(30, {"a": 503, "new": 800, "anew": 1})
+        ProcessorUsage()
+        .after(0, {"a": 500, "gone": 900, "anew": 700})
+        .after(30, {"a": 503, "new": 800, "anew": 1})
     )
     assert usage.cores == pytest.approx(0.1)
 

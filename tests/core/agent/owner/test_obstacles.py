@@ -6,7 +6,7 @@ import pytest
 from fivespot.core.agent.owner.obstacles import GNOME, Desk, IdleTimes, idle_times, obstacles, session_count
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.api.duration import Duration
-from fivespot.core.protocol.request import Cause
+from fivespot.core.protocol.request import RequestCause
 from tests.core.agent.owner.test_presence import DESKTOP, NOW
 from tests.core.agent.owner.test_sleep import LENT, MINUTE, WANTED
 
@@ -81,8 +81,8 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
         ("another, locked", desktop() | {"sessions": [attrs.evolve(DESKTOP, locked=True)]}, []),
         ("idle client", {"matches": ["steam", "steam"]}, ["while steam runs"]),
         ("kept", node(kept_until=NOW + MINUTE), ["request --cancel"]),
-        ("held by hand", node(hold=Cause.BY_HAND), ["was taken back"]),
-        ("held until the absence", node(hold=Cause.PRESENCE), []),
+        ("held by hand", node(hold=RequestCause.BY_HAND), ["was taken back"]),
+        ("held until the absence", node(hold=RequestCause.PRESENCE), []),
         ("battery", {"needed": Sleep.ON_BATTERY}, ["on battery"]),
         ("lid", {"needed": Sleep.LID_CLOSED}, ["lid is closed"]),
         (
@@ -91,7 +91,7 @@ def test_each_obstacle_gets_one_warning(subtests: pytest.Subtests) -> None:
             ["on battery"],
         ),
         ("battery by day", {"needed": Sleep.ON_BATTERY, "gnome": {}} | node(wake_at=None), []),
-        ("held without awayFor", node(hold=Cause.PRESENCE, away_for=None), ["was taken back"]),
+        ("held without awayFor", node(hold=RequestCause.PRESENCE, away_for=None), ["was taken back"]),
         ("a program without awayFor", node(away_for=None) | {"matches": ["steam"]}, []),
         ("no unlock without awayFor", node(away_for=None) | desktop("sway"), ["an unlock does not give"]),
         ("no loan with awayFor", desktop("sway"), ["only after a logout"]),

@@ -24,7 +24,7 @@ from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.agent.owner.status import LAST_RESORT, Loan, status_lines
 from fivespot.core.protocol.pods import ClosedPods
-from fivespot.core.protocol.request import KEEP_REASON, PRESENCE_REASON, Cause
+from fivespot.core.protocol.request import KEEP_REASON, PRESENCE_REASON, RequestCause
 from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW
 
 MORNING = NOW + timedelta(hours=13)
@@ -48,7 +48,7 @@ def requested(node, seconds_ago: int):
     [
         (loan(CLOSED), "The cluster does not ask for it now. It may be lent when its schedule allows that."),
         (loan(attrs.evolve(ASKED, wanted_until=NOW)), "once you have been away for 1m."),
-        (loan(attrs.evolve(CLOSED, hold=Cause.BY_HAND)), "It was taken back."),
+        (loan(attrs.evolve(CLOSED, hold=RequestCause.BY_HAND)), "It was taken back."),
         (loan(ASKED, signs={Sign.UNKNOWN, Sign.PROGRAM}), "away for 1m: one of your programs runs."),
         (loan(ASKED, signs={Sign.LOCK_UNREPORTED}), "then log out instead."),
         (loan(ASKED, away=59), "that is in 1 minute."),
@@ -173,19 +173,19 @@ def test_only_another_plain_node_gets_the_end_again() -> None:
 
 
 @pytest.mark.parametrize("kept", [False, True])
-@pytest.mark.parametrize("hold", [None, *Cause])
+@pytest.mark.parametrize("hold", [None, *RequestCause])
 @pytest.mark.parametrize("node", [CLOSED, ASKED, attrs.evolve(ASKED, wanted_until=None)])
 @pytest.mark.parametrize("signs", [(), (Sign.UNLOCKED,)])
 def test_no_cause_hides_another(node, hold, kept: bool, signs) -> None:
     state = loan(attrs.evolve(node, hold=hold, kept_until=MORNING if kept else None), away=60, signs=signs)
-    held = hold in {Cause.BY_HAND, Cause.PRESENCE}
+    held = hold in {RequestCause.BY_HAND, RequestCause.PRESENCE}
     by_hand = answer_to_until(state) if kept else answer_to_cancel(loan(KEPT), state)
     for lines in (status_lines(state, AgentConfig()), answer_to_request(state).lines, by_hand.lines):
         text = " ".join(lines)
         said = ("You keep it" in text, "It was taken back" in text, "away for 1m" in text)
         assert said == (kept, held, node.away_for is not None), text
         assert not ((kept or held) and "may be lent" in text), text
-        assert not ((kept or hold is Cause.BY_HAND) and "may lend" in text), text
+        assert not ((kept or hold is RequestCause.BY_HAND) and "may lend" in text), text
 
 
 def test_cancel_in_a_drain_names_the_coming_hold() -> None:
@@ -199,18 +199,18 @@ def test_further_cause_moves_no_line() -> None:
         return list(status_lines(loan(node), AgentConfig(match_commands=("steam",)), source="a file"))
 
     for node in (KEPT, ASKED):
-        assert lines(attrs.evolve(node, hold=Cause.PRESENCE))[:-1] == lines(node)
+        assert lines(attrs.evolve(node, hold=RequestCause.PRESENCE))[:-1] == lines(node)
 
 
 @pytest.mark.parametrize(
     ("copy", "cause"),
     [
-        (json.dumps({"reason": KEEP_REASON}), Cause.KEEPING),
-        (json.dumps({"reason": PRESENCE_REASON}), Cause.PRESENCE),
-        *((text, Cause.BY_HAND) for text in ("{}", "", "[]", "7", '{"reason": 7}')),
+        (json.dumps({"reason": KEEP_REASON}), RequestCause.KEEPING),
+        (json.dumps({"reason": PRESENCE_REASON}), RequestCause.PRESENCE),
+        *((text, RequestCause.BY_HAND) for text in ("{}", "", "[]", "7", '{"reason": 7}')),
     ],
 )
-def test_any_copy_of_a_hold_has_a_cause(copy: str, cause: Cause) -> None:
+def test_any_copy_of_a_hold_has_a_cause(copy: str, cause: RequestCause) -> None:
     metadata = {"uid": "u", "resourceVersion": "1", "annotations": {names.RECLAIM_HOLD: copy}}
     assert node_state({"metadata": metadata}).hold is cause
 
@@ -242,7 +242,7 @@ def test_unanswered_request_is_not_reported_as_done(cordoned: bool) -> None:
     ("pods", "said"), [(ClosedPods.ENDING, "is ending"), (ClosedPods.STAYING, "stays, ")]
 )
 def test_work_that_no_request_ends_is_named(pods: ClosedPods, said: str) -> None:
-    for text in answers(loan(attrs.evolve(CLOSED, pods=pods, hold=Cause.PRESENCE))):
+    for text in answers(loan(attrs.evolve(CLOSED, pods=pods, hold=RequestCause.PRESENCE))):
         assert ("work still runs" in text, said in text, "taken back" in text) == (True, True, False)
 
 

@@ -4,9 +4,9 @@ import math
 
 from fivespot.core.agent.resources.memory import (
     MIB,
+    MemoryUsage,
     RecentUse,
     Room,
-    Usage,
     bans_swap,
     group_usage,
     has_moved,
@@ -25,9 +25,9 @@ KUBELETS = 15_000 * MIB
 OURS, LOWER = limit_above(8000 * MIB), limit_above(4000 * MIB)
 
 
-def desk(owner: int, pods: int, active: int = 0) -> tuple[Room, Usage]:
+def desk(owner: int, pods: int, active: int = 0) -> tuple[Room, MemoryUsage]:
     """Return a host of 16,000 MiB, whose reserve is 1,600 MiB, and its pods."""
-    return Room(16_000 * MIB, Usage((owner + pods) * MIB)), Usage(pods * MIB, active=active * MIB)
+    return Room(16_000 * MIB, MemoryUsage((owner + pods) * MIB)), MemoryUsage(pods * MIB, active=active * MIB)
 
 
 def meminfo(**mib: int) -> str:
@@ -45,15 +45,15 @@ def test_limit_never_makes_the_kubelet_report_pressure() -> None:
     for size in (1024, 2979, 16_000):
         limit = None
         for owner in range(0, size - 120, 7):
-            pods = Usage(120 * MIB, active=owner % 90 * MIB)
-            limit = pods_limit(Room(size * MIB, Usage((owner + 120) * MIB)), pods, limit)
+            pods = MemoryUsage(120 * MIB, active=owner % 90 * MIB)
+            limit = pods_limit(Room(size * MIB, MemoryUsage((owner + 120) * MIB)), pods, limit)
             assert limit - pods.held - pods.active > 100 * MIB
 
 
 def test_limit_stays_above_the_use_of_an_ended_pod() -> None:
     """A kubelet has compared the 553 MiB before the end with the limit after it, and evicted a DaemonSet."""
-    room, rest, limits = Room(1400 * MIB, Usage(850 * MIB)), Usage(33 * MIB), {}
-    recent = RecentUse().after(Usage(560 * MIB), 0).after(Usage(553 * MIB), 9)
+    room, rest, limits = Room(1400 * MIB, MemoryUsage(850 * MIB)), MemoryUsage(33 * MIB), {}
+    recent = RecentUse().after(MemoryUsage(560 * MIB), 0).after(MemoryUsage(553 * MIB), 9)
     for now in (9.1, 12, 18, 20):
         recent = recent.after(rest, now)
         limits[now] = pods_limit(room, rest, None, recent.peak)
@@ -63,14 +63,14 @@ def test_limit_stays_above_the_use_of_an_ended_pod() -> None:
 
 def test_mapped_file_takes_nothing_from_the_pods() -> None:
     room = host_room(meminfo(MemTotal=2979, MemAvailable=1490, Mapped=1400))
-    assert round(room.spare(Usage(120 * MIB)) / MIB) == 1490 - 298
+    assert round(room.spare(MemoryUsage(120 * MIB)) / MIB) == 1490 - 298
 
 
 def test_owners_swap_is_the_owners_but_that_of_pods_is_not() -> None:
     before = host_room(meminfo(MemTotal=2000, MemAvailable=1264, SwapTotal=1024, SwapFree=1024))
     after = host_room(meminfo(MemTotal=2000, MemAvailable=1584, SwapTotal=1024, SwapFree=700, SwapCached=4))
-    assert before.spare(Usage(0)) == after.spare(Usage(0)) == 1008 * MIB
-    assert after.spare(Usage(0, swapped=320 * MIB)) == 1328 * MIB
+    assert before.spare(MemoryUsage(0)) == after.spare(MemoryUsage(0)) == 1008 * MIB
+    assert after.spare(MemoryUsage(0, swapped=320 * MIB)) == 1328 * MIB
 
 
 def test_cache_of_zfs_is_free_down_to_its_minimum() -> None:
@@ -79,14 +79,14 @@ def test_cache_of_zfs_is_free_down_to_its_minimum() -> None:
         f"{name:<31} 4    {size * MIB}\n" for name, size in rows.items()
     )
     room = host_room(meminfo(MemTotal=16_000, MemAvailable=700), arcstats)
-    assert room.spare(Usage(0)) == (700 + 6000 - 1600) * MIB
-    assert not bans_swap(room, Usage(0)), "it may not shrink in time"
-    assert pause(room, Usage(0)) < 0.1
+    assert room.spare(MemoryUsage(0)) == (700 + 6000 - 1600) * MIB
+    assert not bans_swap(room, MemoryUsage(0)), "it may not shrink in time"
+    assert pause(room, MemoryUsage(0)) < 0.1
 
 
 def test_free_pages_of_the_gpu_are_free_but_not_at_once() -> None:
     room = host_room(meminfo(MemTotal=16_000, MemAvailable=700, GPUActive=2000, GPUReclaim=6000))
-    assert (room.spare(Usage(0)), room.available) == ((700 + 6000 - 1600) * MIB, 700 * MIB)
+    assert (room.spare(MemoryUsage(0)), room.available) == ((700 + 6000 - 1600) * MIB, 700 * MIB)
 
 
 def compressed(pool: int, in_pool: int, swapped: int = 6000) -> dict[str, Room]:
@@ -111,13 +111,13 @@ def test_only_the_owners_share_of_a_pool_is_given_back(subtests) -> None:
     ]:
         for kind, room in compressed(pool, in_pool).items():
             with subtests.test(case=case, kind=kind):
-                found = room.spare(Usage(0, swapped=of_pods * MIB))
+                found = room.spare(MemoryUsage(0, swapped=of_pods * MIB))
                 assert (found, room.available) == (spare * MIB, 7600 * MIB)
 
 
 def test_limited_group_counts_its_zswap_once() -> None:
     usage = group_usage(5000 * MIB, f"zswap {1000 * MIB}\nzswapped {3000 * MIB}\n", 3000 * MIB)
-    assert Room(10_000 * MIB, usage).spare(Usage(0)) == (10_000 - 4000 - 3000 - 1000) * MIB
+    assert Room(10_000 * MIB, usage).spare(MemoryUsage(0)) == (10_000 - 4000 - 3000 - 1000) * MIB
 
 
 def test_growth_into_a_shrinking_pool_is_a_move() -> None:
@@ -196,5 +196,5 @@ def test_page_cache_is_not_held_but_tmpfs_is() -> None:
         "shmem 0\nswap 0\ninactive_file 0\nactive_file 0\n"
         "total_shmem 50\ntotal_swap 70\ntotal_inactive_file 300\ntotal_active_file 200\n"
     )
-    assert group_usage(650, v1) == Usage(150, swapped=70, active=200, shared=50)
-    assert group_usage(660, v2, 75) == Usage(150, swapped=70, active=210, shared=50)
+    assert group_usage(650, v1) == MemoryUsage(150, swapped=70, active=200, shared=50)
+    assert group_usage(660, v2, 75) == MemoryUsage(150, swapped=70, active=210, shared=50)

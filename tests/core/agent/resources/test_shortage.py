@@ -1,6 +1,6 @@
 """Which pods give way on a host of 3,000 MiB. Its reserve is 300 MiB, and a pod is named below 400."""
 
-from fivespot.core.agent.resources.memory import MIB, Room, Usage
+from fivespot.core.agent.resources.memory import MIB, MemoryUsage, Room
 from fivespot.core.agent.resources.shortage import Shortage, give_way, is_tight
 
 NONE, OWN = Shortage(), {"plugin", "storage"}
@@ -10,7 +10,7 @@ def read(
     available: int, before: Shortage = NONE, now: float = 0, **mib: int
 ) -> tuple[dict[str, int], Shortage]:
     """Return the limits in MiB, and the shortage."""
-    room, pods = Room(3000 * MIB, Usage((3000 - available) * MIB)), Usage(sum(mib.values()) * MIB)
+    room, pods = Room(3000 * MIB, MemoryUsage((3000 - available) * MIB)), MemoryUsage(sum(mib.values()) * MIB)
     sizes = {uid: size * MIB for uid, size in mib.items()}
     found = give_way(room, pods, sizes, OWN, before, now)
     if not is_tight(room, pods, before):
@@ -83,7 +83,7 @@ def test_pod_that_was_never_limited_is_soon_spared() -> None:
 
 def test_owners_swap_ends_borrowers_but_no_own_pod() -> None:
     room, sizes = (
-        Room(3000 * MIB, Usage(1500 * MIB, swapped=2500 * MIB)),
+        Room(3000 * MIB, MemoryUsage(1500 * MIB, swapped=2500 * MIB)),
         {"job": 200 * MIB, "plugin": 400 * MIB},
     )
-    assert list(give_way(room, Usage(600 * MIB), sizes, OWN, NONE, 0)[0]) == ["job"]
+    assert list(give_way(room, MemoryUsage(600 * MIB), sizes, OWN, NONE, 0)[0]) == ["job"]

@@ -9,8 +9,8 @@ from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.decide import start, step
 from fivespot.core.agent.events import (
     CallFailed,
+    CallFailure,
     Event,
-    Failure,
     HostChecked,
     NodeRead,
     ScanFinished,
@@ -28,7 +28,7 @@ HOUR = timedelta(hours=1)
 LENT = attrs.evolve(CLOSED, closed=False, lent_since="x", lent_for=3600)
 JOINED = attrs.evolve(CLOSED, uid="new", closed=False)
 STEAM = AgentConfig(match_commands=("steam",))
-CONFLICT, REFUSED, OUTAGE = (CallFailed("desk-7", it, it.name) for it in Failure)
+CONFLICT, REFUSED, OUTAGE = (CallFailed("desk-7", it, it.name) for it in CallFailure)
 
 
 class Steps:

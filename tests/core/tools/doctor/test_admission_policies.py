@@ -6,7 +6,7 @@ import pytest
 import yaml
 
 from fivespot.core.tools.doctor.admission import IN_CHILD, IN_MANAGEMENT, begun, enforcement
-from fivespot.core.tools.doctor.checks import Grade
+from fivespot.core.tools.doctor.checks import CheckLevel
 from tests.cli.running import ROOT
 from tests.support.builders import changed
 
@@ -23,7 +23,7 @@ def warnings(objects: dict[tuple[str, str], Any]) -> list[str]:
     kinds = (
         [each for each in objects.values() if each and each["kind"] == kind] for kind in (POLICY, BINDING)
     )
-    return [each.message for each in enforcement(SHIPPED, *kinds) if each.level is not Grade.OK]
+    return [each.message for each in enforcement(SHIPPED, *kinds) if each.level is not CheckLevel.OK]
 
 
 def test_every_shipped_policy_is_checked() -> None:

@@ -9,7 +9,7 @@ from fivespot.core.api.machine_status import SpecCheck
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import CONSENT
-from fivespot.core.tools.doctor.checks import Grade
+from fivespot.core.tools.doctor.checks import CheckLevel
 from fivespot.core.tools.doctor.deployments import (
     Deployment,
     controller_account,
@@ -41,12 +41,12 @@ def false(reason: str, *types: str) -> dict[str, Any]:
 
 
 def test_deployment_without_replicas_fails(subtests: pytest.Subtests) -> None:
-    rows: list[tuple[dict[str, Any], Grade, str]] = [
-        (RUNNING, Grade.OK, "2 of 2"),
-        ({"status.availableReplicas": 1}, Grade.WARNING, "1 of 2"),
-        (RUNNING | false("ProgressDeadlineExceeded", "Progressing"), Grade.WARNING, "available: why"),
-        ({}, Grade.FAILED, "0 of 2"),
-        ({"spec.replicas": 0}, Grade.FAILED, "scaled to 0"),
+    rows: list[tuple[dict[str, Any], CheckLevel, str]] = [
+        (RUNNING, CheckLevel.OK, "2 of 2"),
+        ({"status.availableReplicas": 1}, CheckLevel.WARNING, "1 of 2"),
+        (RUNNING | false("ProgressDeadlineExceeded", "Progressing"), CheckLevel.WARNING, "available: why"),
+        ({}, CheckLevel.FAILED, "0 of 2"),
+        ({"spec.replicas": 0}, CheckLevel.FAILED, "scaled to 0"),
     ]
     for changes, level, words in rows:
         with subtests.test(words):
@@ -57,15 +57,21 @@ def test_deployment_without_replicas_fails(subtests: pytest.Subtests) -> None:
 
 def test_missing_deployment_fails_only_without_a_leader() -> None:
     half = [shipped("controller", RUNNING)]
-    assert [each.level for each in replicas(half, "ns", has_leader=False)] == [Grade.OK, Grade.FAILED]
-    assert [each.level for each in replicas(half, "ns", has_leader=True)] == [Grade.OK, Grade.WARNING]
+    assert [each.level for each in replicas(half, "ns", has_leader=False)] == [
+        CheckLevel.OK,
+        CheckLevel.FAILED,
+    ]
+    assert [each.level for each in replicas(half, "ns", has_leader=True)] == [
+        CheckLevel.OK,
+        CheckLevel.WARNING,
+    ]
 
 
 def test_controller_outside_the_cluster_needs_only_to_lead() -> None:
     other = [shipped("controller", {"spec.selector.matchLabels.app": "other"})]
     assert list(replicas(other, "ns", has_leader=True)) == []
     (found,) = replicas(other, "ns", has_leader=False)
-    assert (found.level, found.subject) == (Grade.FAILED, "controller")
+    assert (found.level, found.subject) == (CheckLevel.FAILED, "controller")
     assert "5spot controller run" in found.fix
 
 
@@ -89,7 +95,7 @@ def test_our_pods_are_named_if_no_node_takes_them(subtests: pytest.Subtests) -> 
             nodes = [{"metadata": {"name": "desk"}}, changed({"metadata": {"name": "server"}}, of_server)]
             both = [shipped("controller", of_pods), shipped("providers", of_pods)]
             found = [(each.level, words in each.message) for each in placement(both, nodes, {"desk"}, "ns")]
-            assert found == ([(Grade.WARNING, True)] * 2 if words else [])
+            assert found == ([(CheckLevel.WARNING, True)] * 2 if words else [])
 
 
 def test_account_of_a_renamed_installation_is_found() -> None:
@@ -98,15 +104,15 @@ def test_account_of_a_renamed_installation_is_found() -> None:
 
 
 def test_only_problems_of_machines_are_reported(subtests: pytest.Subtests) -> None:
-    rows: list[tuple[dict[str, Any], list[Grade]]] = [
+    rows: list[tuple[dict[str, Any], list[CheckLevel]]] = [
         (false("ScheduleInactive", "Ready", "Scheduled"), []),
         (false("Broken", "OfAnotherController"), []),
-        (false("ProvisioningTimedOut", "Ready", "MachineReady"), [Grade.WARNING]),
-        (false("EmergencyReclaimDisabledSchedule", "Scheduled"), [Grade.WARNING]),
-        (false("PermissionDenied", "ChildClusterReachable"), [Grade.FAILED]),
-        (false("PatchFailed", "Ready", "MachineReady") | {"status.phase": "Error"}, [Grade.FAILED]),
-        (false("ReferencesInvalid", "Ready") | {"metadata.generation": 2}, [Grade.WARNING]),
-        ({"spec.infrastructureSpec.spec.useSudo": False}, [Grade.WARNING]),
+        (false("ProvisioningTimedOut", "Ready", "MachineReady"), [CheckLevel.WARNING]),
+        (false("EmergencyReclaimDisabledSchedule", "Scheduled"), [CheckLevel.WARNING]),
+        (false("PermissionDenied", "ChildClusterReachable"), [CheckLevel.FAILED]),
+        (false("PatchFailed", "Ready", "MachineReady") | {"status.phase": "Error"}, [CheckLevel.FAILED]),
+        (false("ReferencesInvalid", "Ready") | {"metadata.generation": 2}, [CheckLevel.WARNING]),
+        ({"spec.infrastructureSpec.spec.useSudo": False}, [CheckLevel.WARNING]),
     ]
     for changes, levels in rows:
         with subtests.test(str(changes)):
@@ -123,10 +129,10 @@ def test_dry_run_fails_only_if_the_machine_cannot_join(subtests: pytest.Subtests
     new, from_before_the_upgrade = machine({}), machine({"status.phase": "Inactive"})
     for view, reason, level in (
         (new, "DryRunPassed", None),
-        (new, "DryRunUnanswered", Grade.WARNING),
-        (new, "DryRunRefused", Grade.FAILED),
-        (new, "UnknownFields", Grade.FAILED),
-        (from_before_the_upgrade, "UnknownFields", Grade.WARNING),
+        (new, "DryRunUnanswered", CheckLevel.WARNING),
+        (new, "DryRunRefused", CheckLevel.FAILED),
+        (new, "UnknownFields", CheckLevel.FAILED),
+        (from_before_the_upgrade, "UnknownFields", CheckLevel.WARNING),
     ):
         with subtests.test(reason):
             found = dry_run_problem(view, SpecCheck(digest=view.digest, reason=reason))

@@ -11,7 +11,7 @@ from fivespot.core import names
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
 from fivespot.core.names import AGENT_TAINT, CLOSED_TAINT, CONSENT, LEAVING_TAINT
-from fivespot.core.tools.doctor.checks import Grade
+from fivespot.core.tools.doctor.checks import CheckLevel
 from fivespot.core.tools.doctor.plain_nodes import agents, daemon_sets, own_pods
 from tests.support.builders import changed, scheduled_machine
 
@@ -70,7 +70,7 @@ def test_daemon_set_is_named_only_if_it_needs_a_change(subtests: pytest.Subtests
     for changes, fixes in rows:
         with subtests.test(str(changes)):
             found = daemon_sets([changed(NETWORK, changes)], [DESK], "DaemonSets")
-            warnings = [each for each in found if each.level is not Grade.OK]
+            warnings = [each for each in found if each.level is not CheckLevel.OK]
             assert [each.fix.split()[0] for each in warnings] == fixes
             assert all(each.message.endswith(": kube-system/network") for each in warnings)
 
@@ -105,11 +105,13 @@ def test_each_taint_of_ours_is_named_with_its_toleration(subtests: pytest.Subtes
         with subtests.test(str((spec, of_node))):
             cluster = ([changed(DESK, of_node)], "DaemonSets", [lender(**spec)])
             (found,) = daemon_sets([changed(NETWORK, {f"{POD}.tolerations": tolerated})], *cluster)
-            assert (found.level is Grade.WARNING, "kube-system/network" in found.message) == (bool(keys),) * 2
+            assert (found.level is CheckLevel.WARNING, "kube-system/network" in found.message) == (
+                bool(keys),
+            ) * 2
             assert re.findall(r"key: (\S+),", found.fix) == keys
             advised = [*tolerated, *({"key": key, "operator": "Exists"} for key in keys)]
             (after,) = daemon_sets([changed(NETWORK, {f"{POD}.tolerations": advised})], *cluster)
-            assert after.level is Grade.OK
+            assert after.level is CheckLevel.OK
 
 
 @pytest.mark.quick(0)
@@ -125,13 +127,13 @@ def test_our_own_daemon_set_needs_no_change(folder: str) -> None:
 @pytest.mark.parametrize(
     ("phase", "reason", "levels"),
     [
-        ("Active", "AgentStarting", [Grade.WARNING]),
+        ("Active", "AgentStarting", [CheckLevel.WARNING]),
         ("Active", "AgentWatching", []),
         ("Pending", "AgentStarting", []),
     ],
 )
 def test_open_node_without_a_heartbeat_gets_no_all_clear(
-    phase: str, reason: str, levels: list[Grade]
+    phase: str, reason: str, levels: list[CheckLevel]
 ) -> None:
     ready = {"type": "AgentReady", "status": "Unknown", "reason": reason}
     lent = lender(

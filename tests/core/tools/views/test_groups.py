@@ -9,7 +9,7 @@ import pytest
 from fivespot.core.api import reasons
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.reading import read_machine
-from fivespot.core.tools.doctor.checks import Diagnosis
+from fivespot.core.tools.doctor.checks import CheckResult
 from fivespot.core.tools.doctor.fleet_health import HELD, problems
 from fivespot.core.tools.fleet import Fleet, Machine
 from fivespot.core.tools.remarks import remark_on, statements
@@ -38,7 +38,7 @@ def held(key: str, why: str) -> MachineView:
     return troubled(key, HELD, f"{why}; release {key}", {f"status.{it}": hold[it] for it in hold})
 
 
-def of_both(machines: list[MachineView]) -> list[list[Diagnosis]]:
+def of_both(machines: list[MachineView]) -> list[list[CheckResult]]:
     """Return the findings of `doctor` and of `status` about the statuses."""
     fleet = Fleet(machines=tuple(Machine(view=each) for each in machines))
     views = (problems(machines, {}, EVENING), needs_attention(fleet, EVENING))

@@ -8,7 +8,7 @@ from fivespot.core import Fleet, InvalidSpec, simulate
 from fivespot.core.tools.views.activity import Activity
 from fivespot.core.tools.views.days import local_days
 from fivespot.core.tools.views.half_hours import Mark, rows
-from fivespot.core.tools.views.timelines import Period, Timeline, timelines
+from fivespot.core.tools.views.timelines import ActivitySpan, Timeline, timelines
 from tests.support.desks import MONDAY, WEEK, desks, nights
 
 LETTERS = {Activity.LENT: "#", Activity.NOT_LENT: ".", Mark.PARTLY_LENT: "p", None: " "}
@@ -52,9 +52,9 @@ def test_outage_of_a_schedule_shows_only_while_the_machine_has_it() -> None:
 def test_short_reclaim_and_outage_are_not_overlooked() -> None:
     at = [MONDAY + timedelta(minutes=minutes) for minutes in (0, 29, 31, 59, 60, 90)]
     periods = (
-        Period(at[0], at[3], Activity.LENT),
-        Period(at[3], at[4], Activity.RECLAIMED),
-        Period(at[4], at[5], Activity.NOT_LENT),
+        ActivitySpan(at[0], at[3], Activity.LENT),
+        ActivitySpan(at[3], at[4], Activity.RECLAIMED),
+        ActivitySpan(at[4], at[5], Activity.NOT_LENT),
     )
     group = Timeline(
         namespace="a",
