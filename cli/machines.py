@@ -140,7 +140,7 @@ async def change_each(
     """
     from fivespot.adapters.kube.doctor.outages import read_outages  # noqa: PLC0415 - not for --help
 
-    async def tried(machine: MachineView) -> MachineResult:
+    async def change_one(machine: MachineView) -> MachineResult:
         try:
             return await change(machine)
         except FivespotError as error:
@@ -150,7 +150,7 @@ async def change_each(
         MachineResult(problem.object.split()[-1], "failed", str(problem)) for problem in fleet.problems
     ]
     machines = [machine.view for machine in fleet.machines]
-    results = await asyncio.gather(*map(tried, machines))
+    results = await asyncio.gather(*map(change_one, machines))
     outages = await read_outages(gateway, machines, *lease)
     checked = (_checked(*each, outages) for each in zip(results, machines, strict=True))
     return Outcomes([*checked, *unreadable], outages)

@@ -17,9 +17,9 @@ _POLICIES = {"Foreground": "foregroundDeletion", "Orphan": "orphan", "Background
 
 def delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
     """DELETE: return the marked object or the removed pod. For other removed objects, return a Status."""
-    answer = _delete(world, target, options)
+    response = _delete(world, target, options)
     settle(world)
-    return answer
+    return response
 
 
 def _delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
@@ -108,15 +108,15 @@ def _belongs(content: ApiTarget, name: str, *, crd: bool) -> bool:
     return content.kind.label == name if crd else content.kind.namespaced and content.namespace == name
 
 
-def _grace(target: ApiTarget, item: Object, asked: int | None) -> int:
+def _grace(target: ApiTarget, item: Object, info: int | None) -> int:
     """Return the grace period in seconds; 0 for everything but pods."""
     if target.kind is not POD:
         return 0
     spec, metadata = item["spec"], item["metadata"]
-    if asked is None:
-        asked = metadata.get("deletionGracePeriodSeconds", spec.get("terminationGracePeriodSeconds", 30))
+    if info is None:
+        info = metadata.get("deletionGracePeriodSeconds", spec.get("terminationGracePeriodSeconds", 30))
     ended = item["status"].get("phase") in ("Succeeded", "Failed")
-    return 0 if ended or not spec.get("nodeName") else 1 if asked < 0 else asked
+    return 0 if ended or not spec.get("nodeName") else 1 if info < 0 else info
 
 
 def _preconditions(target: ApiTarget, item: Object, wanted: Object) -> None:
@@ -127,18 +127,18 @@ def _preconditions(target: ApiTarget, item: Object, wanted: Object) -> None:
         ("uid", "UID", "deleted and then recreated"),
         ("resourceVersion", "ResourceVersion", "modified"),
     ):
-        asked, stored = wanted.get(field), metadata[field]
-        if not asked or asked == stored:
+        info, stored = wanted.get(field), metadata[field]
+        if not info or info == stored:
             continue
         if kind in (NAMESPACE, CRD):
             first = "P" if kind is NAMESPACE else "p"
             why = (
-                f"{first}recondition failed: {shown} in precondition: {asked}, {shown} in object meta: "
+                f"{first}recondition failed: {shown} in precondition: {info}, {shown} in object meta: "
                 f"{stored}"
             )
             raise conflict(kind.group, kind.plural, target.name, why)
         why = (
-            f"the {shown} in the precondition ({asked}) does not match the {shown} in record ({stored}). "
+            f"the {shown} in the precondition ({info}) does not match the {shown} in record ({stored}). "
             f"The object might have been {happened}"
         )
         raise conflict(kind.group, kind.kind, target.name, why)

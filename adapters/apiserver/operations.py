@@ -52,55 +52,55 @@ class Content:
     accept: str
 
 
-def target_of(world: ApiWorld, asked: RequestInfo) -> ApiTarget:
+def target_of(world: ApiWorld, info: RequestInfo) -> ApiTarget:
     """Return the object or collection that a request is about.
 
     Raises:
         Refused, NotServed: the server has no such path, or does not allow the verb there.
     """
-    kind = world.kinds.find(asked.group, asked.version, asked.resource)
-    if kind is None or (asked.namespace and not kind.namespaced):
-        raise world.kinds.unknown_path(asked.group)
-    if kind.namespaced and not asked.namespace and not asked.collection:
-        raise world.kinds.unknown_path(asked.group)
-    if asked.collection != (asked.verb in ("list", "watch", "create") and not asked.subresource):
+    kind = world.kinds.find(info.group, info.version, info.resource)
+    if kind is None or (info.namespace and not kind.namespaced):
+        raise world.kinds.unknown_path(info.group)
+    if kind.namespaced and not info.namespace and not info.collection:
+        raise world.kinds.unknown_path(info.group)
+    if info.collection != (info.verb in ("list", "watch", "create") and not info.subresource):
         raise method_not_allowed()
-    if asked.verb == "create" and kind.namespaced and not asked.namespace:
+    if info.verb == "create" and kind.namespaced and not info.namespace:
         raise method_not_allowed()
-    known = {"status"} if asked.version in kind.status else set()
-    if asked.subresource and asked.subresource not in known | ({"eviction"} if kind is POD else set()):
-        raise not_found(kind.group, kind.plural, asked.name) if kind.custom else no_such_path()
+    known = {"status"} if info.version in kind.status else set()
+    if info.subresource and info.subresource not in known | ({"eviction"} if kind is POD else set()):
+        raise not_found(kind.group, kind.plural, info.name) if kind.custom else no_such_path()
     return ApiTarget(
         kind=kind,
-        version=asked.version,
-        namespace=asked.namespace,
+        version=info.version,
+        namespace=info.namespace,
         # When an object is created, its name comes from the body.
-        name="" if asked.collection else asked.name,
-        subresource=asked.subresource,
+        name="" if info.collection else info.name,
+        subresource=info.subresource,
     )
 
 
-def perform(world: ApiWorld, asked: RequestInfo, content: Content) -> tuple[int, Object]:
+def perform(world: ApiWorld, info: RequestInfo, content: Content) -> tuple[int, Object]:
     """Perform a request, and return the HTTP status and the answer.
 
     Raises:
         Refused, NotServed: the request fails.
         NotUnderstood: the server does not support the request.
     """
-    if asked.is_document:
-        if asked.verb != "get":
-            raise NotUnderstood(f"{asked.verb} of {asked.resource}")
-        return 200, discovery.document(world.kinds, asked.resource)
-    target = replace(target_of(world, asked), manager=content.query.get("fieldManager", "unknown"))
+    if info.is_document:
+        if info.verb != "get":
+            raise NotUnderstood(f"{info.verb} of {info.resource}")
+        return 200, discovery.document(world.kinds, info.resource)
+    target = replace(target_of(world, info), manager=content.query.get("fieldManager", "unknown"))
     if len(content.body) > _LIMIT:
         raise Refused(413, "RequestEntityTooLarge", f"Request entity too large: limit is {_LIMIT}", {})
-    if asked.subresource and asked.verb in ("create", "delete"):
-        if asked.subresource != "eviction" or asked.verb != "create":
+    if info.subresource and info.verb in ("create", "delete"):
+        if info.subresource != "eviction" or info.verb != "create":
             raise method_not_allowed()
         return 201, evicting.evict(world, target, _body(target, content))
-    if asked.subresource == "eviction":
+    if info.subresource == "eviction":
         raise method_not_allowed()
-    return _OPERATIONS[asked.verb](world, target, content)
+    return _OPERATIONS[info.verb](world, target, content)
 
 
 def _get(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
@@ -131,8 +131,8 @@ def _update(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, 
 
 
 def _delete(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
-    answer = deleting.delete(world, target, _body(target, content) if content.body else {})
-    return 200, answer if answer.get("kind") == "Status" else shown(target, answer)
+    response = deleting.delete(world, target, _body(target, content) if content.body else {})
+    return 200, response if response.get("kind") == "Status" else shown(target, response)
 
 
 def _changed(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:

@@ -30,12 +30,12 @@ class Over(Exception):  # noqa: N818
 class Stream:
     """An open watch. An invalid query raises Refused; as on a real server, other errors are events."""
 
-    def __init__(self, world: ApiWorld, target: ApiTarget, asked: RequestInfo, content: Content) -> None:
+    def __init__(self, world: ApiWorld, target: ApiTarget, info: RequestInfo, content: Content) -> None:
         query = content.query
         self._table = wants_table(content.accept)
         self._headed = False
         self._include = query.get("includeObject", "")
-        self.asked = asked
+        self.info = info
         self.target = target
         self._world = world
         self._wanted = selector(target.kind, query.get("labelSelector", ""), query.get("fieldSelector", ""))

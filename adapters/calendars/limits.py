@@ -26,7 +26,7 @@ def refuse_too_many(calendars: Sequence[Any], components: Sequence[str], begin: 
     Raises:
         ValueError: a rule exceeds a limit, or names no day.
     """
-    since_start = asked = 0
+    since_start = in_range = 0
     for part in (part for calendar in calendars for name in components for part in calendar.walk(name)):
         for rule in lines_of(part, "RRULE"):
             named = f"{name_of(part)}: RRULE {rule.to_ical().decode()[:100]}"
@@ -34,14 +34,14 @@ def refuse_too_many(calendars: Sequence[Any], components: Sequence[str], begin: 
             try:
                 for start in _starts(rule, _naive(part["DTSTART"].dt), _naive(end)):
                     since_start += 1
-                    asked += days * (start.date() >= begin)
-                    _check(asked, since_start)
+                    in_range += days * (start.date() >= begin)
+                    _check(in_range, since_start)
             except ValueError as error:
                 raise ValueError(f"{named}: {error}") from error
 
 
-def _check(asked: int, since_start: int) -> None:
-    if asked > MAX_OCCURRENCES:
+def _check(in_range: int, since_start: int) -> None:
+    if in_range > MAX_OCCURRENCES:
         raise ValueError(
             f"with it, the file has more than {MAX_OCCURRENCES:,} occurrences; remove the event, "
             "or ask for fewer years"

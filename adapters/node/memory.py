@@ -10,7 +10,7 @@ import attrs
 from fivespot.adapters.node.memory_groups import MemoryGroups
 from fivespot.adapters.node.originals import Originals, kernel_text
 from fivespot.adapters.node.shared_state import read_own_pods
-from fivespot.adapters.node.state_files import set_mark, write_state
+from fivespot.adapters.node.state_files import set_flag_file, write_state
 from fivespot.adapters.node.swap import SwapBans
 from fivespot.adapters.node.weights import NO_LIMIT, SHORTAGE
 from fivespot.core.agent.resources import memory
@@ -98,14 +98,14 @@ class MemoryLimits:
             written = self._change(banned, wanted)
             self._require_controller(tops)
         except FivespotError:
-            set_mark(self._state / NO_LIMIT, on=True)
+            set_flag_file(self._state / NO_LIMIT, on=True)
             raise
-        set_mark(self._state / NO_LIMIT, on=False)
+        set_flag_file(self._state / NO_LIMIT, on=False)
         return written
 
     def restore(self) -> Values:
         """Restore the last values of others, and return them. Raise FivespotError if one is refused."""
-        set_mark(self._state / NO_LIMIT, on=False)
+        set_flag_file(self._state / NO_LIMIT, on=False)
         write_state(self._state / SHORTAGE, None)
         return self._change({}, {})
 

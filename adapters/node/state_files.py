@@ -94,7 +94,7 @@ def _is_free(path: Path) -> bool:
     return True
 
 
-def set_mark(path: Path, *, on: bool) -> None:
+def set_flag_file(path: Path, *, on: bool) -> None:
     """Create or delete an empty file. It counts only if it `is_file`."""
     if not (on and path.is_file()):
         write_state(path, b"" if on else None)

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Final
 
 from fivespot.adapters.node.originals import Originals, kernel_text
-from fivespot.adapters.node.state_files import set_mark
+from fivespot.adapters.node.state_files import set_flag_file
 from fivespot.adapters.node.systemd import systemctl
 from fivespot.core.agent.resources.weights import (
     IDLE,
@@ -78,7 +78,7 @@ class Weights:
         Raises:
             FivespotError: a weight is refused. The others are restored.
         """
-        set_mark(self._state / _IN_FORCE, on=False)
+        set_flag_file(self._state / _IN_FORCE, on=False)
         return self._apply(frozenset())
 
     def _apply(self, parties: frozenset[Party]) -> Values:
@@ -91,7 +91,7 @@ class Weights:
         try:
             return self._originals.apply(planned, self._write)
         finally:
-            set_mark(self._state / _IN_FORCE, on=bool(parties) and pods_yield(self._read_files()))
+            set_flag_file(self._state / _IN_FORCE, on=bool(parties) and pods_yield(self._read_files()))
 
     def _folder(self, controller: str, group: str) -> Path:
         return self._mount / group if self._is_v2 else self._mount / controller / group

@@ -38,7 +38,7 @@ class Agents(Worker):
         self._owners = dict(owners)
         self._real_agents = real_agents
 
-    async def look_at(self, resource: Resource, body: Object) -> None:
+    async def reconcile(self, resource: Resource, body: Object) -> None:
         """Write a heartbeat or a request on a Node that owns a ConfigMap."""
         name = body["metadata"]["name"].removeprefix(AGENT_CONFIG_PREFIX if resource == CONFIG_MAPS else "")
         if name in self._real_agents or (found := self._seen.get((NODES, "", name))) is None:

@@ -59,7 +59,7 @@ class ClusterApi(Worker):
         self._due: dict[tuple[str, bool], float] = {}
         self._first_namespace: dict[str, str] = {}
 
-    async def look_at(self, resource: Resource, body: Object) -> None:
+    async def reconcile(self, resource: Resource, body: Object) -> None:
         """Reconcile a Machine once."""
         meta = body["metadata"]
         namespace, name = meta["namespace"], meta["name"]

@@ -57,7 +57,7 @@ class Kubelets(Worker):
             with contextlib.suppress(NotFound):
                 await self._say_ready(name, "Unknown")
 
-    async def look_at(self, resource: Resource, body: Object) -> None:
+    async def reconcile(self, resource: Resource, body: Object) -> None:
         """Make a Node Ready, or start or delete a pod that is bound to a Node."""
         meta = body["metadata"]
         if resource == NODES:

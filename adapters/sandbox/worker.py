@@ -27,7 +27,7 @@ class Worker(ABC):
         self._queue: WorkQueue[Item] = WorkQueue(clock)
 
     @abstractmethod
-    async def look_at(self, resource: Resource, body: Object) -> None:
+    async def reconcile(self, resource: Resource, body: Object) -> None:
         """Reconcile one object. `body` is the state that the watch has last reported."""
 
     async def run(self) -> None:
@@ -57,7 +57,7 @@ class Worker(ABC):
         while (item := await self._queue.get()) is not None:
             try:
                 if (body := self._seen.get(item)) is not None:
-                    await self.look_at(item[0], body)
+                    await self.reconcile(item[0], body)
             except ApiError:
                 # The object has changed, another one is missing, or the server is busy.
                 self._queue.retry(item)

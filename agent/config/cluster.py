@@ -19,7 +19,7 @@ from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.config_map import text_in
 from fivespot.core.agent.config.file import InvalidConfig, parse
 from fivespot.core.names import AGENT_CONFIG_KEY, AGENT_CONFIG_PREFIX, OWNER_FIRST_KEY, SYSTEM_NAMESPACE
-from fivespot.core.protocol.duties import AGENT_FIELDS
+from fivespot.core.protocol.features import AGENT_FIELDS
 
 _WATCH: Final = 60
 """Seconds that a watch lasts."""

@@ -20,7 +20,7 @@ from fivespot.core.agent.owner.keeping import keep_patch
 from fivespot.core.agent.resources.own_pods import own_uids
 from fivespot.core.names import AGENT_HEARTBEAT, NODE_AGENT
 from fivespot.core.protocol.heartbeat import Heartbeat
-from fivespot.core.protocol.marks import node_patch
+from fivespot.core.protocol.node_metadata import node_patch
 from fivespot.core.protocol.request import request_annotations
 
 T = TypeVar("T")
@@ -54,7 +54,7 @@ class ApiClient:
 
     def request(
         self,
-        asked: ApiRequest,
+        request: ApiRequest,
         path: str,
         decode: Callable[[HTTPResponse], T],
         patch: Mapping[str, Any] | None = None,
@@ -62,7 +62,7 @@ class ApiClient:
         """Send a request, and return what `decode` makes of the answer.
 
         Args:
-            asked: the request, for errors.
+            request: the request, for errors.
             path: with its query.
             decode: reads the answer. If it leaves a part of it, the connection is closed.
             patch: a merge patch; without one, the request is a GET.
@@ -77,10 +77,10 @@ class ApiClient:
             connection = self._connection = self._connection or _Connection(access, self._seconds)
             response = connection.ask(path, patch)
             if response.status != _OK:
-                answer = _decoded(response.read())
+                content = _decoded(response.read())
                 # The server works. A new connection would delay the next try.
                 succeeded = response.status == _CONFLICT
-                raise error_of(asked, response.status, answer, response.headers.get("Retry-After"))
+                raise error_of(request, response.status, content, response.headers.get("Retry-After"))
             result = decode(response)
             succeeded = response.isclosed()
         except Unavailable:
@@ -89,7 +89,7 @@ class ApiClient:
         except (OSError, HTTPException, ValueError, LookupError, TypeError, AttributeError) as error:
             self._fallback = access.fallback
             raise Unavailable(
-                asked, message=f"{access.context.server}: {str(error) or type(error).__name__}"
+                request, message=f"{access.context.server}: {str(error) or type(error).__name__}"
             ) from error
         finally:
             if not succeeded:
@@ -146,7 +146,7 @@ class NodeClient(ApiClient):
         """Return the uids of the Node's own pods, from the server's cache. It fails like `read`."""
         selector = quote(f"spec.nodeName={self.current_name()}", safe="")
         path = f"/api/v1/pods?resourceVersion=0&fieldSelector={selector}"
-        return self.request(ApiRequest("list", "pods"), path, lambda answer: own_uids(json.load(answer)))
+        return self.request(ApiRequest("list", "pods"), path, lambda content: own_uids(json.load(content)))
 
     def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
         """Write the request, and return the Node with it. Raise Conflict if the Node has changed."""
@@ -178,15 +178,15 @@ class NodeClient(ApiClient):
 
     def _node_request(self, verb: str, path: str, patch: Mapping[str, Any] | None = None) -> NodeState:
         """Send a request; if the open connection is silent, again on a new one. Both may safely arrive."""
-        asked = ApiRequest(verb, "nodes", name=self.name)
+        request = ApiRequest(verb, "nodes", name=self.name)
         if self._connection is not None and self._connection.sock is not None:
             self._connection.sock.settimeout(_OPEN_SECONDS)
             try:
-                return self.request(asked, path, _node, patch)
+                return self.request(request, path, _node, patch)
             except Unavailable as error:
                 if not isinstance(error.__cause__, TimeoutError):
                     raise
-        return self.request(asked, path, _node, patch)
+        return self.request(request, path, _node, patch)
 
 
 def _host_name() -> str:

@@ -30,7 +30,7 @@ from fivespot.core.decision.reclaim.request import repeats_of
 from fivespot.core.folding import rows_of
 from fivespot.core.instant import NO_END, format_instant
 from fivespot.core.names import LEADER_LEASE, OVERRIDE
-from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, WAKE_UP, events_of
+from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, WAKE_UP, events_of
 from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.explanation import Explanation, explain
 from fivespot.core.tools.fleet import Fleet

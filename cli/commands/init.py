@@ -9,7 +9,7 @@ import click
 from fivespot.cli.fleets import PATH, kustomize_option
 from fivespot.cli.init import options
 from fivespot.cli.init.nodes import print_machines
-from fivespot.cli.init.pattern import Wish, built_in_pattern, file_pattern, with_programs
+from fivespot.cli.init.pattern import InitOptions, built_in_pattern, file_pattern, with_programs
 from fivespot.cli.init.sheet import print_rows
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.groups import group_options
@@ -17,7 +17,7 @@ from fivespot.cli.options.instants import SPAN, ZONE
 from fivespot.cli.options.objects import NAMESPACE, OBJECT
 from fivespot.cli.output import output_option
 from fivespot.core.api.allowed import AllowedGroups
-from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, LOAD, TRIGGERS, WAKE_UP
+from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, LOAD, TRIGGERS, WAKE_UP
 from fivespot.core.text import warning
 from fivespot.core.tools.inventory.pattern import for_cluster, with_schedule_name, with_value
 from fivespot.core.tools.inventory.reclaim import with_reclaim
@@ -250,14 +250,14 @@ def command(
         pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, "metadata.namespace", namespace))
     if taint:
         pattern = attrs.evolve(pattern, machine=with_taint(pattern.machine))
-    asked = {it.field: triggers[it.key] for it in TRIGGERS} | {
+    of_options = {it.field: triggers[it.key] for it in TRIGGERS} | {
         AWAY_FOR.field: away_for,
         KEEP_AWAKE.field: keep_awake or wake_up,
         WAKE_UP.field: wake_up,
         # Beside busy pods, the owner would not get the load that counts.
         "ownerFirst": owner_first or bool(triggers[LOAD.key]),
     }
-    if fields := {name: value for name, value in {**rejoin, **asked}.items() if value}:
+    if fields := {name: value for name, value in {**rejoin, **of_options}.items() if value}:
         pattern = attrs.evolve(pattern, machine=with_reclaim(pattern.machine, fields))
     if sizes := {name: size for name, size in ((MEMORY, reserve_memory), (DISK, reserve_disk)) if size}:
         pattern = attrs.evolve(pattern, machine=with_reservation(pattern.machine, sizes))
@@ -265,7 +265,7 @@ def command(
     if secret := pattern.is_plain and pattern.machine["spec"].get("kubeconfigSecretRef"):
         notes.append(f"the Nodes must be those of the cluster in Secret {secret['name']}")
     stock = StockSchedule(has_name=schedule is not None, has_zone=timezone is not None)
-    wish = Wish(
+    chosen = InitOptions(
         pattern=pattern,
         notes=notes,
         stock=stock if like is None else None,
@@ -276,6 +276,6 @@ def command(
         output=output,
     )
     if sheet is None:
-        print_machines(with_programs(wish), cluster, nodes)
+        print_machines(with_programs(chosen), cluster, nodes)
     else:
-        print_rows(with_programs(wish), cluster, sheet, mapped)
+        print_rows(with_programs(chosen), cluster, sheet, mapped)

@@ -35,7 +35,7 @@ from fivespot.core.decision.owner.need import stored_need
 from fivespot.core.decision.reclaim.manual import reclaimed, request_by_hand
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import RECLAIM_FIELD_MANAGER, RECLAIM_RELEASE
-from fivespot.core.protocol.marks import node_patch
+from fivespot.core.protocol.node_metadata import node_patch
 from fivespot.core.tools.appliers import annotation_change, undo_warning
 from fivespot.core.tools.machine_changes import (
     current_override,

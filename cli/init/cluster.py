@@ -9,7 +9,7 @@ import attrs
 import click
 from click.core import ParameterSource
 
-from fivespot.cli.init.pattern import Wish
+from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.terminal import progress
 from fivespot.core.decision.observation import NodeView, PodView
@@ -64,18 +64,20 @@ def unread_note(what: str, why: str) -> str:
     return warning(f"{what} could not be read, so {_REPLACES}\n  {one_line(why)}")
 
 
-def read_cluster(cluster: ClusterAccess, wish: Wish, machines: Sequence[Manifest]) -> ClusterReading:
+def read_cluster(
+    cluster: ClusterAccess, options: InitOptions, machines: Sequence[Manifest]
+) -> ClusterReading:
     """Read what the machines could affect.
 
     Without a kubeconfig, or with `--overwrite`, a failure gives only a note. So it does for Cluster API,
     unless an option names the cluster: released scripts print such a sheet without one.
     """
     from fivespot.adapters.kube.client.errors import NoKubeconfig  # noqa: PLC0415 - not for --help
-    from fivespot.adapters.kube.client.existing import require_answer  # noqa: PLC0415
+    from fivespot.adapters.kube.client.existing import require_response  # noqa: PLC0415
 
     source = click.get_current_context().get_parameter_source
     is_named = ParameterSource.COMMANDLINE in map(source, ("kubeconfig", "context", "acting_as", "as_group"))
-    is_required = (is_named or wish.pattern.is_plain) and not wish.overwrite
+    is_required = (is_named or options.pattern.is_plain) and not options.overwrite
     limit = None if is_required else _ANSWER_TIMEOUT
     read = ClusterReading()
 
@@ -84,10 +86,10 @@ def read_cluster(cluster: ClusterAccess, wish: Wish, machines: Sequence[Manifest
         async with await asyncio.wait_for(cluster.connect(), None if os.isatty(0) else limit) as gateway:
             read.namespace = gateway.namespace
             with progress("reading the cluster"):
-                await asyncio.wait_for(require_answer(gateway), limit)
-                await _read_namespaces(gateway, read, wish, machines, is_required=is_required)
+                await asyncio.wait_for(require_response(gateway), limit)
+                await _read_namespaces(gateway, read, options, machines, is_required=is_required)
                 # With a kubeconfig, the Nodes are those of another cluster.
-                if wish.pattern.is_plain and "kubeconfigSecretRef" not in wish.pattern.machine["spec"]:
+                if options.pattern.is_plain and "kubeconfigSecretRef" not in options.pattern.machine["spec"]:
                     await _read_nodes(gateway, read, machines)
             if read.existing:
                 read.notes.append(f"compared with {gateway.label}")
@@ -105,7 +107,12 @@ def read_cluster(cluster: ClusterAccess, wish: Wish, machines: Sequence[Manifest
 
 
 async def _read_namespaces(
-    gateway: "Gateway", read: ClusterReading, wish: Wish, machines: Sequence[Manifest], *, is_required: bool
+    gateway: "Gateway",
+    read: ClusterReading,
+    options: InitOptions,
+    machines: Sequence[Manifest],
+    *,
+    is_required: bool,
 ) -> None:
     from fivespot.adapters.kube.client import errors, existing  # noqa: PLC0415 - not for --help
 
@@ -113,12 +120,12 @@ async def _read_namespaces(
     for named in dict.fromkeys(it["metadata"].get("namespace") for it in machines):
         namespace = named or gateway.namespace
         try:
-            here = await existing.read_namespace(gateway, namespace, wish.pattern.providers)
+            here = await existing.read_namespace(gateway, namespace, options.pattern.providers)
         except errors.Forbidden as error:
             if is_required:
                 raise
             read.notes.append(unread_note(f"the namespace {namespace}", str(error)))
-            here = await existing.read_namesakes(gateway, namespace, wish.pattern.providers)
+            here = await existing.read_namesakes(gateway, namespace, options.pattern.providers)
         others = stored and [it for it in stored if it["metadata"]["namespace"] != namespace]
         read.existing[named] = Existing(here=here, elsewhere=others)
 

@@ -8,7 +8,7 @@ import attrs
 
 from fivespot.cli.init.cluster import UNCHECKED, unread_note
 from fivespot.cli.init.options import require_agent
-from fivespot.cli.init.pattern import Wish
+from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.output import echo_manifests, echo_remarks
 from fivespot.cli.terminal import progress
@@ -30,36 +30,38 @@ if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
 
 
-def print_machines(wish: Wish, cluster: ClusterAccess, texts: Sequence[str]) -> None:
+def print_machines(options: InitOptions, cluster: ClusterAccess, texts: Sequence[str]) -> None:
     """Print the manifests for the Nodes of `--nodes`, and on standard error what to do next."""
-    require_agent(wish.pattern, has_programs=False, give="--program NAME")
-    pattern, of_labels = without_own_labels(wish.pattern, (), (), wish.labels)
+    require_agent(options.pattern, has_programs=False, give="--program NAME")
+    pattern, of_labels = without_own_labels(options.pattern, (), (), options.labels)
     unprotected = warning("these hosts stay lent while their owners work; add --program NAME or --on-unlock")
     notes = [
-        *wish.notes,
+        *options.notes,
         *of_labels,
         *(plain_node_notes(pattern.machine, has_programs=False) or [unprotected]),
     ]
-    found, notes = asyncio.run(_compute(attrs.evolve(wish, pattern=pattern, notes=notes), cluster, texts))
-    echo_manifests([*found.providers, *found.machines], wish.output)
+    found, notes = asyncio.run(_compute(attrs.evolve(options, pattern=pattern, notes=notes), cluster, texts))
+    echo_manifests([*found.providers, *found.machines], options.output)
     echo_remarks(notes)
 
 
-async def _compute(wish: Wish, cluster: ClusterAccess, texts: Sequence[str]) -> tuple[Output, list[str]]:
+async def _compute(
+    options: InitOptions, cluster: ClusterAccess, texts: Sequence[str]
+) -> tuple[Output, list[str]]:
     """Return the manifests, and the lines for standard error."""
     from fivespot.adapters.kube.client.existing import read_nodes, read_pods  # noqa: PLC0415 - not for --help
 
     async with await cluster.connect() as gateway:
         with progress("reading the cluster"):
             bodies = await read_nodes(gateway)
-            namespace = wish.pattern.machine["metadata"].get("namespace") or gateway.namespace
+            namespace = options.pattern.machine["metadata"].get("namespace") or gateway.namespace
             labels = {name: it["metadata"].get("labels") or {} for name, it in bodies.items()}
             names, of_choice = chosen(texts, labels)
             nodes, refused = lendable([read_node(bodies[name]) for name in names])
-            wanted = node_manifests(nodes, wish.pattern, namespace)
-            machines, of_labels = with_node_labels(wanted.machines, wish.labels, labels)
-            existing, unread = await _existing(gateway, namespace, wish)
-            found = _output(wish, attrs.evolve(wanted, machines=machines), nodes, existing)
+            wanted = node_manifests(nodes, options.pattern, namespace)
+            machines, of_labels = with_node_labels(wanted.machines, options.labels, labels)
+            existing, unread = await _existing(gateway, namespace, options)
+            found = _output(options, attrs.evolve(wanted, machines=machines), nodes, existing)
             printed = set(map(host_of, found.machines))
             lent = set(map(host_of, stored_machines(found.machines, existing)))
             nodes = [node for node in nodes if node.name in printed]
@@ -69,10 +71,10 @@ async def _compute(wish: Wish, cluster: ClusterAccess, texts: Sequence[str]) -> 
     of_found = [*of_choice, *refused, *of_labels, *unread, *found.notes]
     if not nodes:
         return found, [heading, *of_found]
-    schedule, *of_pattern = wish.notes
+    schedule, *of_pattern = options.notes
     return found, [
         heading if found.follows_stored else f"{heading} {schedule}",
-        *drain_notes(new, pods, at_once=waits_for_owner(wish.pattern.machine)),
+        *drain_notes(new, pods, at_once=waits_for_owner(options.pattern.machine)),
         *of_pattern,
         *of_found,
         *system_notes(bodies[node.name] for node in nodes),
@@ -80,26 +82,26 @@ async def _compute(wish: Wish, cluster: ClusterAccess, texts: Sequence[str]) -> 
     ]
 
 
-def _output(wish: Wish, wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> Output:
+def _output(options: InitOptions, wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> Output:
     """Return all manifests with `--overwrite`; otherwise those that change nothing."""
-    if wish.overwrite:
+    if options.overwrite:
         namespace = wanted.machines[0]["metadata"]["namespace"]
-        return update([*wanted.providers, *wanted.machines], {namespace: existing}, namespace, wish.stock)
-    if wish.stock is not None:
-        wanted = with_stored_schedule(wanted, wish.stock, existing.here)
+        return update([*wanted.providers, *wanted.machines], {namespace: existing}, namespace, options.stock)
+    if options.stock is not None:
+        wanted = with_stored_schedule(wanted, options.stock, existing.here)
     # This output is no whole fleet, so it needs no copy of the cluster's schedule.
     return addition(attrs.evolve(wanted, providers=[]) if wanted.follows_stored else wanted, nodes, existing)
 
 
-async def _existing(gateway: "Gateway", namespace: str, wish: Wish) -> tuple[Existing, list[str]]:
+async def _existing(gateway: "Gateway", namespace: str, options: InitOptions) -> tuple[Existing, list[str]]:
     """Return the objects of the cluster. If they are forbidden, `--overwrite` gets a warning instead."""
     from fivespot.adapters.kube.client.errors import Forbidden  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.existing import read_existing, read_namesakes  # noqa: PLC0415
 
     try:
-        return await read_existing(gateway, namespace, wish.pattern.providers), []
+        return await read_existing(gateway, namespace, options.pattern.providers), []
     except Forbidden as error:
-        if wish.overwrite:
-            schedules = await read_namesakes(gateway, namespace, wish.pattern.providers)
+        if options.overwrite:
+            schedules = await read_namesakes(gateway, namespace, options.pattern.providers)
             return Existing(here=schedules), [unread_note(f"the namespace {namespace}", str(error))]
         raise FivespotError(f"{error}\n{UNCHECKED}") from error

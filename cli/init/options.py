@@ -11,7 +11,7 @@ from click.core import ParameterSource
 from fivespot.cli.options.selection import checked_selector
 from fivespot.core.api.cores import cores_in
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.protocol.duties import FLAG_TRIGGERS, LOAD
+from fivespot.core.protocol.features import FLAG_TRIGGERS, LOAD
 from fivespot.core.tools.inventory.choice import names_in
 from fivespot.core.tools.inventory.pattern import FleetPattern
 from fivespot.core.tools.inventory.reclaim import agent_note, duration_text, rejoin_field, waits_for_owner

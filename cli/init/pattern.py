@@ -30,7 +30,7 @@ _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0
 
 
 @attrs.frozen(kw_only=True)
-class Wish:
+class InitOptions:
     """What the options ask for, with a sheet or with Nodes.
 
     Attributes:
@@ -114,15 +114,15 @@ def file_pattern(
     return pattern, notes
 
 
-def with_programs(wish: Wish) -> Wish:
-    """Return the wish with the programs of `--program` in its pattern."""
-    if not wish.programs:
-        return wish
-    before = wish.pattern.machine["spec"].get("killIfCommands") or ()
-    machine = with_value(wish.pattern.machine, "spec.killIfCommands", list(wish.programs))
-    if (mistake := program_mistake(machine, wish.allowed)) is not None:
+def with_programs(options: InitOptions) -> InitOptions:
+    """Return the options with the programs of `--program` in their pattern."""
+    if not options.programs:
+        return options
+    before = options.pattern.machine["spec"].get("killIfCommands") or ()
+    machine = with_value(options.pattern.machine, "spec.killIfCommands", list(options.programs))
+    if (mistake := program_mistake(machine, options.allowed)) is not None:
         raise click.BadParameter(f"{shown(mistake.value)}: {mistake.text}", param_hint="'--program'")
-    notes = list(wish.notes)
-    if lost := [it for it in before if it not in wish.programs]:
+    notes = list(options.notes)
+    if lost := [it for it in before if it not in options.programs]:
         notes.append(warning(f"--program replaces these programs of --like: {', '.join(lost)}"))
-    return attrs.evolve(wish, pattern=attrs.evolve(wish.pattern, machine=machine), notes=notes)
+    return attrs.evolve(options, pattern=attrs.evolve(options.pattern, machine=machine), notes=notes)

@@ -9,7 +9,7 @@ import click
 from fivespot.cli.fleets import require_no_problems
 from fivespot.cli.init.cluster import ClusterReading, read_cluster
 from fivespot.cli.init.options import require_agent
-from fivespot.cli.init.pattern import Wish
+from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.output import echo_manifests, echo_remarks
 from fivespot.cli.terminal import progress
@@ -45,40 +45,42 @@ _ROOM: Final = "room"
 """In a sheet of plain Nodes, this column is a label without `--label`."""
 
 
-def print_rows(wish: Wish, cluster: ClusterAccess, file: BinaryIO, mapped: Mapping[str, str]) -> None:
+def print_rows(
+    options: InitOptions, cluster: ClusterAccess, file: BinaryIO, mapped: Mapping[str, str]
+) -> None:
     """Print the manifests for all rows of a sheet, and on standard error what an apply of them does."""
-    sheet, labels = _read(wish, file, mapped)
-    manifests, notes = _manifests(wish, sheet, labels, file.name)
-    read = read_cluster(cluster, wish, [it for it in manifests if it["kind"] == MACHINE_KIND])
+    sheet, labels = _read(options, file, mapped)
+    manifests, notes = _manifests(options, sheet, labels, file.name)
+    read = read_cluster(cluster, options, [it for it in manifests if it["kind"] == MACHINE_KIND])
     if read.nodes is not None:
         require_no_problems([*node_problems(sheet.rows, read.nodes, read.lent, file.name)], "printed")
-    if wish.pattern.is_plain:
-        of_nodes = [key for key in wish.labels if column_name(key) not in labels]
+    if options.pattern.is_plain:
+        of_nodes = [key for key in options.labels if column_name(key) not in labels]
         manifests, of_labels = _with_node_labels(manifests, of_nodes, read)
         notes += of_labels
-    found = update(manifests, read.existing, read.namespace, wish.stock)
-    if wish.pattern.is_plain:
+    found = update(manifests, read.existing, read.namespace, options.stock)
+    if options.pattern.is_plain:
         found = _in_namespaces(found, read.namespace)
-        notes += _node_notes(found.machines, read, wish.pattern)
+        notes += _node_notes(found.machines, read, options.pattern)
     heading = counted(len(found.machines), "machine")
     with progress(f"writing {heading}"):
-        echo_manifests([*found.providers, *found.machines], wish.output)
-    schedule, *of_pattern = wish.notes
+        echo_manifests([*found.providers, *found.machines], options.output)
+    schedule, *of_pattern = options.notes
     if not found.follows_stored:
         heading += f" {schedule}"
     echo_remarks([heading, *found.notes, *read.notes, *of_pattern, *notes])
 
 
-def _read(wish: Wish, file: BinaryIO, mapped: Mapping[str, str]) -> tuple[Sheet, list[str]]:
+def _read(options: InitOptions, file: BinaryIO, mapped: Mapping[str, str]) -> tuple[Sheet, list[str]]:
     """Return the sheet, and its columns that become labels."""
-    pattern = wish.pattern
+    pattern = options.pattern
     kind = PLAIN_NODE_SHEET if pattern.is_plain else CLUSTER_API_SHEET
-    is_unclear = pattern.is_plain and wish.stock is not None and not mapped.keys() & NODE_HEADINGS
+    is_unclear = pattern.is_plain and options.stock is not None and not mapped.keys() & NODE_HEADINGS
     if pattern.is_plain:
         mapped = {
             "name" if column in NODE_HEADINGS else column: heading for column, heading in mapped.items()
         }
-    labels = [*map(column_name, wish.labels), *(it for it in mapped if it not in kind.columns)]
+    labels = [*map(column_name, options.labels), *(it for it in mapped if it not in kind.columns)]
     optional = [column_name(key) for key in pattern.machine["metadata"].get("labels", {})]
     optional += [_ROOM] if pattern.is_plain else []
     sheet = read_sheet(file.read(MAX_BYTES + 1), file.name, mapped, [*kind.columns, *labels, *optional], kind)
@@ -101,16 +103,16 @@ def _read(wish: Wish, file: BinaryIO, mapped: Mapping[str, str]) -> tuple[Sheet,
 
 
 def _manifests(
-    wish: Wish, sheet: Sheet, labels: Sequence[str], file: str
+    options: InitOptions, sheet: Sheet, labels: Sequence[str], file: str
 ) -> tuple[list[Manifest], list[str]]:
     """Return the manifests of all rows, and notes. End the command if a row is wrong."""
     given = click.get_current_context().params
     like = given["like"]
-    pattern = wish.pattern
+    pattern = options.pattern
     rows = sheet.rows
     notes = [] if pattern.is_plain else _memory_notes(pattern)
     if like is not None:
-        pattern, label_notes = without_own_labels(pattern, rows, labels, wish.labels)
+        pattern, label_notes = without_own_labels(pattern, rows, labels, options.labels)
         notes += label_notes if pattern.is_plain else label_notes + _copy_notes(pattern)
     notes += column_notes(sheet, labels)
     has_programs = "programs" in filled_columns(rows)
@@ -120,14 +122,19 @@ def _manifests(
         notes.append(f"{note}; see docs/agent.md")
     with progress(f"checking {counted(len(rows), 'row')}"):
         manifests, problems = manifests_of(
-            sheet, pattern, file=file, label_columns=labels, programs=wish.programs, allowed=wish.allowed
+            sheet,
+            pattern,
+            file=file,
+            label_columns=labels,
+            programs=options.programs,
+            allowed=options.allowed,
         )
     require_no_problems(problems, "printed")
-    options = dict.fromkeys(sheet.kind.columns if like else (), "--like")
-    options |= {"namespace": "--namespace"} if given["namespace"] else {}
-    if wish.programs:  # the cells add to them
-        options.pop("programs", None)
-    notes += unprotected_notes(rows, pattern.machine) + replacement_notes(rows, pattern.machine, options)
+    sources = dict.fromkeys(sheet.kind.columns if like else (), "--like")
+    sources |= {"namespace": "--namespace"} if given["namespace"] else {}
+    if options.programs:  # the cells add to them
+        sources.pop("programs", None)
+    notes += unprotected_notes(rows, pattern.machine) + replacement_notes(rows, pattern.machine, sources)
     return manifests, notes + line_notes(sheet) + cell_notes(rows, labels)
 
 

@@ -12,7 +12,7 @@ from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reclaim.manual import node_to_ask, reclaimed
 from fivespot.core.names import PROVIDER_GROUP, RECLAIM_RELEASE
 from fivespot.core.ports import Clock
-from fivespot.core.protocol.marks import node_patch
+from fivespot.core.protocol.node_metadata import node_patch
 from fivespot.core.protocol.request import reason_of_program, request_annotations
 
 _PROGRAM: Final = "java"

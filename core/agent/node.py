@@ -13,7 +13,7 @@ from fivespot.core.instant import instant_or_none, later
 from fivespot.core.names import AGENT_CONFIG, CLAIMED_BY, LENT_SINCE, RECLAIM_HOLD
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.heartbeat import Heartbeat
-from fivespot.core.protocol.marks import is_closed, is_labelled, is_managed
+from fivespot.core.protocol.node_metadata import is_closed, is_labelled, is_managed
 from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import RequestCause, cause_in, read_request
 
@@ -62,7 +62,7 @@ class NodeState:
         away_for: `spec.reclaim.awayFor` of its machine.
         load_limit: `spec.reclaim.onLoad`, in cores.
         skew: how far the API server's clock is ahead of the host's.
-        wanted_until, kept_until, awake_until, wake_at, recheck_at: the instants in these marks, by the
+        wanted_until, kept_until, awake_until, wake_at, recheck_at: the instants in these annotations, by the
             host's clock.
     """
 
@@ -122,7 +122,7 @@ class NodeState:
         return "" if self.closed else f"{self.uid} {self.lent_since}".rstrip()
 
 
-class _Marks(NamedTuple):
+class _Metadata(NamedTuple):
     labels: Mapping[str, str]
     annotations: Mapping[str, str]
 
@@ -138,37 +138,37 @@ def node_state(
         return later(at, -skew) if at is not None else None
 
     metadata = node["metadata"]
-    marks = _Marks(metadata.get("labels") or {}, metadata.get("annotations") or {})
-    request = read_request(marks.annotations, metadata["uid"])
+    meta = _Metadata(metadata.get("labels") or {}, metadata.get("annotations") or {})
+    request = read_request(meta.annotations, metadata["uid"])
     info = node.get("status", {}).get("nodeInfo", {})
     taints = [(taint["key"], taint["effect"]) for taint in node.get("spec", {}).get("taints") or ()]
-    closed = is_closed(taints, marks.annotations)
+    closed = is_closed(taints, meta.annotations)
     return NodeState(
         uid=metadata["uid"],
         resource_version=metadata["resourceVersion"],
-        labelled=is_labelled(marks.labels),
+        labelled=is_labelled(meta.labels),
         requested=request is not None,
         reason=request.text if request else "",
         requested_at=request.at if request else None,
         cordoned=node.get("spec", {}).get("unschedulable") is True,
-        heartbeat=keys.HEARTBEAT.on(marks),
-        config=marks.annotations.get(AGENT_CONFIG, ""),
+        heartbeat=keys.HEARTBEAT.on(meta),
+        config=meta.annotations.get(AGENT_CONFIG, ""),
         age=_seconds_since(instant_or_none(metadata.get("creationTimestamp")), server_time) or 0.0,
         closed=closed,
-        lent_since=marks.annotations.get(LENT_SINCE, ""),
-        lent_for=_seconds_since(keys.LENT_SINCE.on(marks), server_time),
-        hold=_cause_of_hold(marks.annotations[RECLAIM_HOLD]) if RECLAIM_HOLD in marks.annotations else None,
-        pods=keys.HAS_PODS.on(marks) if closed else None,
-        managed=is_managed(marks.labels, marks.annotations, closed=closed),
-        claimed=CLAIMED_BY in marks.annotations,
-        away_for=keys.AWAY_FOR.on(marks),
-        load_limit=keys.ON_LOAD.on(marks),
+        lent_since=meta.annotations.get(LENT_SINCE, ""),
+        lent_for=_seconds_since(keys.LENT_SINCE.on(meta), server_time),
+        hold=_cause_of_hold(meta.annotations[RECLAIM_HOLD]) if RECLAIM_HOLD in meta.annotations else None,
+        pods=keys.HAS_PODS.on(meta) if closed else None,
+        managed=is_managed(meta.labels, meta.annotations, closed=closed),
+        claimed=CLAIMED_BY in meta.annotations,
+        away_for=keys.AWAY_FOR.on(meta),
+        load_limit=keys.ON_LOAD.on(meta),
         skew=skew,
-        wanted_until=on_host(keys.WANTED_UNTIL.on(marks)),
-        kept_until=on_host(keys.KEPT_UNTIL.on(marks)),
-        awake_until=on_host(keys.AWAKE_UNTIL.on(marks)),
-        wake_at=on_host(keys.WAKE_AT.on(marks)),
-        recheck_at=on_host(keys.RECHECK_AT.on(marks)),
+        wanted_until=on_host(keys.WANTED_UNTIL.on(meta)),
+        kept_until=on_host(keys.KEPT_UNTIL.on(meta)),
+        awake_until=on_host(keys.AWAKE_UNTIL.on(meta)),
+        wake_at=on_host(keys.WAKE_AT.on(meta)),
+        recheck_at=on_host(keys.RECHECK_AT.on(meta)),
         identity=HostIdentity(
             machine_id=info.get("machineID", ""),
             system_uuid=info.get("systemUUID", ""),

@@ -23,7 +23,7 @@ from fivespot.core.api.duration import Duration
 from fivespot.core.api.reserved import NO_RESERVED_KEYS, NOT_RESERVED_TAINT
 from fivespot.core.api.schema import Bounds, Rule, prop, rules
 from fivespot.core.names import KUBECONFIG_SECRET_KEY, PROVIDER_GROUP, group_of
-from fivespot.core.protocol.duties import AGENT_FIELDS, TRIGGERS, Trigger
+from fivespot.core.protocol.features import AGENT_FIELDS, TRIGGERS, Trigger
 from fivespot.core.values import TextEnum
 
 _LABELS: Final = Bounds(max_properties=64, item=LABEL_VALUE, rules=(NO_RESERVED_KEYS, QUALIFIED_KEYS))
@@ -284,7 +284,7 @@ def _needs_agent(field: str, *, is_flag: bool = True) -> Rule:
         cel=(
             f"!(has(self.reclaim) && {is_set(field, is_flag=is_flag)}) || "
             "(has(self.killIfCommands) && size(self.killIfCommands) > 0) || "
-            + " || ".join(f"({is_set(it.field, is_flag=not it.mark)})" for it in TRIGGERS)
+            + " || ".join(f"({is_set(it.field, is_flag=not it.annotation)})" for it in TRIGGERS)
         ),
         holds=holds,
         states="needs " + " or ".join(f"`{name}`" for name in AGENT_FIELDS.split(" or ")),
@@ -457,9 +457,9 @@ class ScheduledMachineSpec:
         return tuple([it for it in TRIGGERS if getattr(self.reclaim, it.key)]) if self.reclaim else ()
 
     @property
-    def trigger_marks(self) -> dict[str, str | None]:
+    def trigger_annotations(self) -> dict[str, str | None]:
         """The value of each trigger that has one, by its annotation; None if it is off."""
-        return {it.mark: getattr(self.reclaim, it.key, None) for it in TRIGGERS if it.mark}
+        return {it.annotation: getattr(self.reclaim, it.key, None) for it in TRIGGERS if it.annotation}
 
     @property
     def has_agent(self) -> bool:

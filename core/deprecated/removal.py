@@ -15,7 +15,7 @@ _FIRST_DIGEST: Final = "bootstrapSpec="
 _BEFORE_DELETION: Final = (SKIP_REMEDIATION, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH)
 
 
-def empty_marks(context: ReconcileContext, capi: CapiMachineView) -> tuple[str, ...]:
+def empty_annotations(context: ReconcileContext, capi: CapiMachineView) -> tuple[str, ...]:
     """Return the annotations that a removal of the first release has set on the Machine.
 
     They are empty, like those of most users. So they count as ours only on a Machine of that release, while a
@@ -32,12 +32,12 @@ def empty_marks(context: ReconcileContext, capi: CapiMachineView) -> tuple[str, 
 
 
 def cancelled_shutdown(context: ReconcileContext, capi: CapiMachineView) -> Shutdown | None:
-    """Return `status.shutdown` of a machine that is wanted again: it stays while `empty_marks` needs it.
+    """Return `status.shutdown` of a machine that is wanted again: `empty_annotations` may still need it.
 
     It has no deadlines, so that the next removal gets new ones.
     """
     stored = context.status.shutdown
-    return Shutdown(cause=stored.cause) if stored is not None and empty_marks(context, capi) else None
+    return Shutdown(cause=stored.cause) if stored is not None and empty_annotations(context, capi) else None
 
 
 def agent_wait_ends(context: ReconcileContext, shutdown: Shutdown) -> datetime | None:

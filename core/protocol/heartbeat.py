@@ -13,11 +13,11 @@ from typing import Final
 import attrs
 
 from fivespot.core.instant import format_instant
-from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, TRIGGERS, WAKE_UP, Duty
+from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, TRIGGERS, WAKE_UP, AgentFeature
 
 RENEW_AFTER: Final = 120.0
 """Seconds between two heartbeats."""
-_DUTIES: Final = (*TRIGGERS, AWAY_FOR, KEEP_AWAKE, WAKE_UP)
+_FEATURES: Final = (*TRIGGERS, AWAY_FOR, KEEP_AWAKE, WAKE_UP)
 _OWNER_FIRST: Final = "owner-first"
 _MEMORY_SHORT: Final = "memory-short"
 _END: Final = "end="
@@ -37,7 +37,7 @@ class Heartbeat:
 
     Attributes:
         digest: of the list of programs.
-        fulfilled, failed: the duties that the agent knows, and is asked for.
+        fulfilled, failed: the features that the agent knows, and is asked for.
         owner_first: whether the owner has precedence over the pods.
         memory_short: whether the owner leaves too little memory for new pods.
         pods_to_end: the uids of the pods whose memory the owner needs.
@@ -45,8 +45,8 @@ class Heartbeat:
     """
 
     digest: str = ""
-    fulfilled: frozenset[Duty] = frozenset()
-    failed: frozenset[Duty] = frozenset()
+    fulfilled: frozenset[AgentFeature] = frozenset()
+    failed: frozenset[AgentFeature] = frozenset()
     owner_first: bool = False
     answer: OwnerReport | None = None
     memory_short: bool = False
@@ -72,9 +72,9 @@ class Heartbeat:
         """Whether the owner has been away for `spec.reclaim.awayFor`."""
         return self.answer is OwnerReport.AWAY
 
-    def confirms(self, duty: Duty) -> bool | None:
-        """Return whether the agent fulfils a duty; None if it ignores it."""
-        return duty in self.fulfilled or (False if duty in self.failed else None)
+    def confirms(self, feature: AgentFeature) -> bool | None:
+        """Return whether the agent fulfils a feature; None if it ignores it."""
+        return feature in self.fulfilled or (False if feature in self.failed else None)
 
     @property
     def words(self) -> str:
@@ -97,18 +97,18 @@ class Heartbeat:
         """Return the annotation."""
         return f"{self.words} {format_instant(at.replace(microsecond=0))}"
 
-    def _word_for(self, duty: Duty) -> str:
-        works = self.confirms(duty)
-        return "" if works is None else duty.word if works else f"no-{duty.word}"
+    def _word_for(self, feature: AgentFeature) -> str:
+        works = self.confirms(feature)
+        return "" if works is None else feature.word if works else f"no-{feature.word}"
 
 
 NO_WORDS: Final = Heartbeat()
 
 
 @functools.cache
-def of_duty(duty: Duty, *, works: bool = True, answer: OwnerReport | None = None) -> Heartbeat:
-    """Return the part of a heartbeat that reports one duty."""
-    one: frozenset[Duty] = frozenset({duty})
+def of_feature(feature: AgentFeature, *, works: bool = True, answer: OwnerReport | None = None) -> Heartbeat:
+    """Return the part of a heartbeat that reports one feature."""
+    one: frozenset[AgentFeature] = frozenset({feature})
     return Heartbeat(fulfilled=one, answer=answer) if works else Heartbeat(failed=one)
 
 
@@ -116,8 +116,8 @@ def of_words(words: Collection[str], digest: str = "") -> Heartbeat:
     """Return what these words say."""
     return Heartbeat(
         digest=digest,
-        fulfilled=frozenset([duty for duty in _DUTIES if duty.word in words]),
-        failed=frozenset([duty for duty in _DUTIES if f"no-{duty.word}" in words]),
+        fulfilled=frozenset([feature for feature in _FEATURES if feature.word in words]),
+        failed=frozenset([feature for feature in _FEATURES if f"no-{feature.word}" in words]),
         owner_first=_OWNER_FIRST in words,
         answer=next((it for it in OwnerReport if it.value in words), None),
         memory_short=_MEMORY_SHORT in words,

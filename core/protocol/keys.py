@@ -23,7 +23,7 @@ from fivespot.core.values import TextEnum
 T = TypeVar("T")
 
 
-class Marked(Protocol):
+class HasMetadata(Protocol):
     """A Node, or any other value with its labels and annotations."""
 
     @property
@@ -75,7 +75,7 @@ class Key(Generic[T]):
     removed_by: Collection[NodeStep]
     meaning: str
 
-    def on(self, node: Marked) -> T | None:
+    def on(self, node: HasMetadata) -> T | None:
         """Return the value of this label or annotation; None if it is missing or malformed."""
         text = (node.labels if self.place is KeyLocation.LABEL else node.annotations).get(self.name)
         return None if text is None else self.read(text)

@@ -40,7 +40,7 @@ class LogicAnswer:
 
 
 @attrs.frozen(kw_only=True)
-class Look:
+class Prediction:
     """The answer at another instant, for a forecast.
 
     Attributes:
@@ -75,12 +75,12 @@ class Shared:
 
     Attributes:
         nestings: by the label of a provider.
-        looks: by label, instant, whether the forecast looks back, and whether it is sure.
-        now: of the forecasts that have made `looks`.
+        predictions: by label, instant, whether the forecast looks back, and whether it is sure.
+        now: of the forecasts that have made `predictions`.
     """
 
     nestings: dict[str, Nesting] = attrs.field(factory=dict)
-    looks: dict[tuple[str, datetime, bool, bool], Look] = attrs.field(factory=dict)
+    predictions: dict[tuple[str, datetime, bool, bool], Prediction] = attrs.field(factory=dict)
     now: datetime | None = None
 
 
@@ -120,7 +120,7 @@ class Outlook(Protocol):
     members: Members
     back: bool
 
-    def look(self, reference: ScheduleReference, at: datetime) -> Look:
+    def predict(self, reference: ScheduleReference, at: datetime) -> Prediction:
         """Return what another provider says at an instant."""
 
 
@@ -138,7 +138,7 @@ class Logic(Protocol):
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:
         """Return the answer at `now` (UTC, whole seconds)."""
 
-    def look(self, at: datetime, forecast: Outlook) -> Look | None:
+    def predict(self, at: datetime, forecast: Outlook) -> Prediction | None:
         """Return the answer at another instant; None if the spec alone does not determine it."""
 
 
@@ -152,10 +152,10 @@ class Unaided(ABC):
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:
         """Return the answer at `now` (UTC, whole seconds)."""
 
-    def look(self, at: datetime, forecast: Outlook) -> Look | None:
+    def predict(self, at: datetime, forecast: Outlook) -> Prediction | None:
         """Return the answer at another instant. Looking back, it has no edge, since the start is unknown."""
         answer = self.answer(at, Inputs(members=forecast.members))
-        return Look(
+        return Prediction(
             active=answer.active,
             edge=None if forecast.back else answer.wake_at,
             abstains=answer.reason == reasons.EXPIRED,

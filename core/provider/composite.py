@@ -19,7 +19,7 @@ from fivespot.core.decision.knowledge import value_of
 from fivespot.core.decision.want import messages
 from fivespot.core.decision.want.verdict import STALE_GRACE, Verdict, is_punctual, stale_until, verdict_of
 from fivespot.core.instant import format_instant, later
-from fivespot.core.provider.answer import Inputs, LogicAnswer, Look, Members, Outlook
+from fivespot.core.provider.answer import Inputs, LogicAnswer, Members, Outlook, Prediction
 from fivespot.core.provider.forecast import Forecast
 from fivespot.core.provider.nesting import refusal_of
 from fivespot.core.provider.publish import stored_status
@@ -105,16 +105,16 @@ class Composite:
             lasts_until=lasts if lasts != change else None,
         )
 
-    def look(self, at: datetime, forecast: Outlook) -> Look:
+    def predict(self, at: datetime, forecast: Outlook) -> Prediction:
         """Return the answer at another instant, from the members' answers at that instant."""
-        outcome = self._outcome([forecast.look(reference, at) for reference in self.references])
-        edges = [look.edge for look in (*outcome.by, *outcome.passed)]
+        outcome = self._outcome([forecast.predict(reference, at) for reference in self.references])
+        edges = [prediction.edge for prediction in (*outcome.by, *outcome.passed)]
         known = [edge for edge in edges if edge is not None]
         if not known or (outcome.enough and None in edges):
-            return Look(active=outcome.active, abstains=outcome.abstains)
+            return Prediction(active=outcome.active, abstains=outcome.abstains)
         furthest, nearest = (min, max) if forecast.back else (max, min)
         edge = furthest(known) if outcome.enough else nearest(known)
-        return Look(active=outcome.active, edge=edge, abstains=outcome.abstains)
+        return Prediction(active=outcome.active, edge=edge, abstains=outcome.abstains)
 
     def causes(self, active: bool | None, members: Members, now: datetime) -> set[str]:  # noqa: FBT001 - a value
         """Return `kind/name` of the members that lead to this answer; none if they lead to another."""

@@ -12,7 +12,7 @@ import attrs
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.want.verdict import verdict_of
 from fivespot.core.instant import NO_END, later
-from fivespot.core.provider.answer import Logic, Look, Members
+from fivespot.core.provider.answer import Logic, Members, Prediction
 from fivespot.core.provider.nesting import nesting_of, refusal_of
 
 _SECOND: Final = timedelta(seconds=1)
@@ -40,7 +40,7 @@ class Forecast:
     def __attrs_post_init__(self) -> None:
         shared = self.members.shared
         if shared.now != self.now:
-            shared.now, shared.looks = self.now, {}
+            shared.now, shared.predictions = self.now, {}
 
     def change(self, logic: Logic, active: bool) -> datetime | None:  # noqa: FBT001 - a value, not a flag
         """Return the first second whose answer is not `active`; if `back`, since when the answer is `active`.
@@ -49,14 +49,20 @@ class Forecast:
         """
         at, instants = self.now, self._instants(logic)
         try:
-            while (look := logic.look(at, self)) and look.active is active and look.edge is not None:
+            while (
+                (prediction := logic.predict(at, self))
+                and prediction.active is active
+                and prediction.edge is not None
+            ):
                 if not (instants := instants - 1):
                     return None
-                at = look.edge - _SECOND if self.back else look.edge
+                at = prediction.edge - _SECOND if self.back else prediction.edge
             found = at + _SECOND if self.back else at
         except OverflowError:
             return None
-        return found if look is not None and look.active is (not active) and at != self.now else None
+        return (
+            found if prediction is not None and prediction.active is (not active) and at != self.now else None
+        )
 
     def active_until(self, logic: Logic, change: datetime | None) -> datetime | None:
         """Return until when the answer is active at least, which may be `NO_END`; None if not even now.
@@ -66,12 +72,12 @@ class Forecast:
         """
         at, enough = self.now, change
         for _ in range(self._instants(logic)):
-            look = logic.look(at, self)
-            if look is None or not look.active:
+            prediction = logic.predict(at, self)
+            if prediction is None or not prediction.active:
                 break
-            if look.edge is None or look.edge >= NO_END:
+            if prediction.edge is None or prediction.edge >= NO_END:
                 return NO_END
-            at, enough = look.edge, enough or later(look.edge, _FAR)
+            at, enough = prediction.edge, enough or later(prediction.edge, _FAR)
             if at >= enough:
                 break
         return at if at != self.now else None
@@ -80,30 +86,30 @@ class Forecast:
         # The limit does not depend on what other forecasts have left in `shared`, nor does the result.
         return _LOOKS // (len(nesting_of(logic.references, self.members).providers) or 1)
 
-    def look(self, reference: ScheduleReference, at: datetime) -> Look:
+    def predict(self, reference: ScheduleReference, at: datetime) -> Prediction:
         """Return what a provider says at an instant."""
-        key, known = (reference.label, at, self.back, self.sure), self.members.shared.looks
+        key, known = (reference.label, at, self.back, self.sure), self.members.shared.predictions
         if key not in known:
             # Else the recursion would not end, or would overflow the stack.
             if refusal_of([reference], self.members):
-                return Look(active=None)
+                return Prediction(active=None)
             logic = self.members.logic(reference)
-            known[key] = (logic and logic.look(at, self)) or self._published(reference, at)
+            known[key] = (logic and logic.predict(at, self)) or self._published(reference, at)
         return known[key]
 
-    def _published(self, reference: ScheduleReference, at: datetime) -> Look:
+    def _published(self, reference: ScheduleReference, at: datetime) -> Prediction:
         """Return the published answer up to its transition, the opposite for one second, else unknown."""
         verdict = verdict_of(self.members.seen(reference), reference)
         if verdict.active is None:
-            return Look(active=None)
+            return Prediction(active=None)
         if self.sure and (verdict.next_transition is None or verdict.active_until is not None):
             known = verdict.active_until is not None and at < verdict.active_until
-            return Look(active=True, edge=verdict.active_until) if known else Look(active=None)
+            return Prediction(active=True, edge=verdict.active_until) if known else Prediction(active=None)
         edge, beyond = verdict.next_transition, at
         if self.back:
             edge, beyond = verdict.last_transition, at + _SECOND
         if edge is None or (at >= edge if self.back else at < edge):
-            return Look(active=verdict.active, edge=edge)
+            return Prediction(active=verdict.active, edge=edge)
         if beyond != edge:
-            return Look(active=None)
-        return Look(active=not verdict.active, edge=at if self.back else at + _SECOND)
+            return Prediction(active=None)
+        return Prediction(active=not verdict.active, edge=at if self.back else at + _SECOND)

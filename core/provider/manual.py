@@ -10,7 +10,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.providers import ManualSpec, Then
 from fivespot.core.instant import NO_END, format_instant, later
-from fivespot.core.provider.answer import Inputs, LogicAnswer, Look, Outlook, Unaided
+from fivespot.core.provider.answer import Inputs, LogicAnswer, Outlook, Prediction, Unaided
 
 _THEN: Final = {Then.ACTIVE: True, Then.INACTIVE: False, Then.ABSTAIN: None}
 
@@ -32,9 +32,9 @@ class Manual(Unaided):
             return LogicAnswer(active=None, reason=reasons.EXPIRED, message=text)
         return self._set(self.then, None, changes=False)
 
-    def look(self, at: datetime, forecast: Outlook) -> Look | None:
+    def predict(self, at: datetime, forecast: Outlook) -> Prediction | None:
         """Return the answer at `at`, and until when. Looking back, `then` applies since `until`."""
-        answer = super().look(at, forecast)
+        answer = super().predict(at, forecast)
         ended = self.until is not None and at >= self.until
         return attrs.evolve(answer, edge=self.until) if answer and forecast.back and ended else answer
 

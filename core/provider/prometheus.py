@@ -53,7 +53,7 @@ class QueryLogic:
             message=f"the query is {word}{suffix}",
         )
 
-    def look(self, at: datetime, forecast: Outlook) -> None:
+    def predict(self, at: datetime, forecast: Outlook) -> None:
         """Return None: no spec tells what a query will return."""
 
 

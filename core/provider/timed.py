@@ -8,7 +8,7 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.instant import NO_END, format_instant
-from fivespot.core.provider.answer import Inputs, LogicAnswer, Look, Outlook, Unaided
+from fivespot.core.provider.answer import Inputs, LogicAnswer, Outlook, Prediction, Unaided
 from fivespot.core.schedule import CAPITAL_MARKETS, TIME_BASED, Schedule, compile_schedule
 
 
@@ -34,10 +34,10 @@ class Timed(Unaided):
             wake_at=due,
         )
 
-    def look(self, at: datetime, forecast: Outlook) -> Look:
+    def predict(self, at: datetime, forecast: Outlook) -> Prediction:
         """Return whether the schedule is active at `at`, and until when, or, looking back, since when."""
         edge = self.schedule.prev_transition if forecast.back else self.schedule.next_transition
-        return Look(active=self.schedule.active(at), edge=edge(at))
+        return Prediction(active=self.schedule.active(at), edge=edge(at))
 
 
 def read_time_based(spec: Mapping[str, Any]) -> Timed:

@@ -6,12 +6,12 @@ from typing import Final
 import attrs
 
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
-from fivespot.core.decision.node.agent_duties import ignored_triggers
+from fivespot.core.decision.node.agent_features import ignored_triggers
 from fivespot.core.decision.observation import HeartbeatAge, NodeView
 from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT
-from fivespot.core.protocol.duties import TRIGGERS, Trigger
+from fivespot.core.protocol.features import TRIGGERS, Trigger
 
-_SETUP: Final = (AGENT_CONFIG, *(it.mark for it in TRIGGERS if it.mark))
+_SETUP: Final = (AGENT_CONFIG, *(it.annotation for it in TRIGGERS if it.annotation))
 """The annotations that tell an agent its triggers."""
 
 

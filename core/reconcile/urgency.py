@@ -6,7 +6,7 @@ from typing import Final
 from fivespot.core.api.machine_status import ScheduledMachineStatus
 from fivespot.core.decision.actions import Decision, EventType
 from fivespot.core.decision.lending import is_lent, must_leave_now
-from fivespot.core.decision.node.agent_duties import announces_stop
+from fivespot.core.decision.node.agent_features import announces_stop
 from fivespot.core.decision.observation import CapiMachineView, MachineView, NodeView, ProviderView
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.reclaim import request as reclaims

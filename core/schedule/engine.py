@@ -105,14 +105,14 @@ class Schedule:
         if second.__class__ is not int:
             require("second", second, Real, _SECONDS)
         start, end, state, _ = self._run
-        return state if start <= second < end else self._look(second)[2]
+        return state if start <= second < end else self._state_at(second)[2]
 
     def next_transition_s(self, second: int) -> int | None:
         """Return the first second after `second` with another answer, or None."""
         if second.__class__ is not int:
             require("second", second, Real, _SECONDS)
         start, end, _, transition = self._run
-        return transition if start <= second < end else self._look(second)[3]
+        return transition if start <= second < end else self._state_at(second)[3]
 
     def prev_transition_s(self, second: int) -> int | None:
         """Return the second since which the answer has been the same as at `second`, or None."""
@@ -140,7 +140,7 @@ class Schedule:
     def _enter(self, at: datetime) -> tuple[datetime, datetime, bool, datetime | None]:
         second = _seconds(at)
         run = self._run
-        start, _, state, transition = run if run[0] <= second < run[1] else self._look(second)
+        start, _, state, transition = run if run[0] <= second < run[1] else self._state_at(second)
         end = _instant(transition)
         self._door = (
             _FIRST if start < FIRST_SECOND else from_seconds(start),
@@ -150,7 +150,7 @@ class Schedule:
         )
         return self._door
 
-    def _look(self, second: int) -> tuple[int, int, bool, int | None]:
+    def _state_at(self, second: int) -> tuple[int, int, bool, int | None]:
         cut, _, offset = self._offsets.at(second)
         state = self._line.state(second + offset)
         # The cached range begins at the last edge or cut. Only prev_transition searches further back.

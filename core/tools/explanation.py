@@ -33,7 +33,7 @@ from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.instant import require_aware
 from fivespot.core.names import FINALIZER, RECLAIM_HOLD
-from fivespot.core.protocol.duties import UNLOCK, Trigger
+from fivespot.core.protocol.features import UNLOCK, Trigger
 from fivespot.core.protocol.keys import NodeStep
 from fivespot.core.reconcile.hosts import killed_by
 from fivespot.core.tools.fleet import Fleet, require_fleet

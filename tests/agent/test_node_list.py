@@ -13,7 +13,7 @@ from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.node_list import listed_in
 from fivespot.core.agent.install.units import agent_unit, follows_node
 from fivespot.core.names import AGENT_CONFIG, AGENT_HEARTBEAT, LENT_SINCE, RECLAIM_REASON
-from fivespot.core.protocol.duties import UNLOCK
+from fivespot.core.protocol.features import UNLOCK
 from tests.adapters.node.started import fake_process
 from tests.agent.nodes import HOST, Scene, run
 from tests.agent.stepped import SteppedAgent

@@ -21,7 +21,7 @@ from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.service import CONFIG, OWNER_FIRST_UNIT, PROGRAM, PROXY, UNIT, UNIT_NAME
 from fivespot.core.agent.config.file import parse
 from fivespot.core.names import AGENT_LABEL, RECLAIM_REASON, SYSTEM_NAMESPACE
-from fivespot.core.protocol.duties import UNLOCK
+from fivespot.core.protocol.features import UNLOCK
 from tests.adapters.node.started import SLEEP, running, unique
 from tests.adapters.node.started import program as copy_of_sleep
 from tests.agent.nodes import NO_NODE, Scene, run

@@ -18,7 +18,7 @@ from fivespot.adapters.node.host import host_identity
 from fivespot.agent.kube.access import find_access
 from fivespot.agent.kube.client import NodeClient
 from fivespot.core.names import RECLAIM_REASON
-from fivespot.core.protocol.marks import node_patch
+from fivespot.core.protocol.node_metadata import node_patch
 from fivespot.core.protocol.request import request_annotations
 from tests.adapters.node.started import program, running, unique
 from tests.agent.nodes import ANNOTATIONS, node

@@ -11,7 +11,7 @@
 | values for other tests | `model` (all combinations), `observations` (defaults), `situations` (statuses)  |
 
 `plain_node/` adds the states, moves, laws and worlds of `spec.node`. Its modules `owner*` have those of
-`awayFor`, `request --until` and `keepAwake`, and `duty_worlds` has the moves of `wakeUp` and `onLoad`.
+`awayFor`, `request --until` and `keepAwake`, and `feature_worlds` has the moves of `wakeUp` and `onLoad`.
 Their host is `tests/support/agent_host/`: it runs the agent's real decision, and has the agent's laws.
 
 `agent/` checks these laws in both ways of lending. In a `scene`, agent and controller share one clock.

@@ -14,7 +14,7 @@ from fivespot.adapters.node.host import host_identity
 from fivespot.adapters.node.service import PROGRAM
 from fivespot.core.agent.owner.sessions import LOGIN, UNLOCK
 from fivespot.core.names import AGENT_HEARTBEAT, AGENT_LABEL, RECLAIM_REASON
-from fivespot.core.protocol import duties
+from fivespot.core.protocol import features
 from fivespot.core.protocol.heartbeat import of_words
 from tests.adapters.node.started import program, running, unique
 from tests.agent.nodes import Scene, node, run
@@ -116,7 +116,7 @@ def test_service_requests_the_machine_back(agent_file: Path, desktop: Desktop, c
             wait_until(
                 lambda: (
                     of_words(scene.annotations("desk-8").get(AGENT_HEARTBEAT, "").split()).confirms(
-                        duties.UNLOCK
+                        features.UNLOCK
                     )
                     is reached
                 ),

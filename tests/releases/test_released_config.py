@@ -15,7 +15,7 @@ from fivespot.core.agent.config.node_list import listed_in
 from fivespot.core.api.codec import decode
 from fivespot.core.api.machine_spec import ReclaimPolicy, ScheduledMachineSpec
 from fivespot.core.decision.node.agent_setup import agent_file
-from fivespot.core.protocol.duties import TRIGGERS
+from fivespot.core.protocol.features import TRIGGERS
 from tests.support import builders
 
 AGENTS = sorted((Path(__file__).parent / "agents").glob("*.zip"))

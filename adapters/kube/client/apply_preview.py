@@ -89,7 +89,7 @@ async def preview_apply(
         if why := unsupported or forbidden.get(right):
             return why
         try:
-            answer = await _dry_run(gateway, manifest, last, flags, exists=before is not None)
+            response = await _dry_run(gateway, manifest, last, flags, exists=before is not None)
         except (ApiError, KindNotServed) as error:
             if isinstance(error, Forbidden) and _BY_RBAC.search(error.message):
                 return forbidden.setdefault(right, f"you may not send a dry run; {error.advice()}")
@@ -97,9 +97,9 @@ async def preview_apply(
                 return f"the dry run failed: {getattr(error, 'message', error)}"
             found.refused.append(document.origin.problem(label, InvalidSpec("", None, refusal)))
             return ""
-        result = after_takeover(answer, last, manifest) if flags.server_side else answer
+        result = after_takeover(response, last, manifest) if flags.server_side else response
         found.answers[label] = as_manifest(result)
-        return _TAKEOVER if result.get("spec") != answer.get("spec") else ""
+        return _TAKEOVER if result.get("spec") != response.get("spec") else ""
 
     async def work() -> None:
         for document in due:
@@ -136,7 +136,7 @@ async def _dry_run(
 
 def _refusal(error: ApiError | KindNotServed) -> str:
     """Return why the apply itself would fail; empty if only the dry run has failed."""
-    if isinstance(error, KindNotServed) or not error.asked.writes:
+    if isinstance(error, KindNotServed) or not error.request.writes:
         return ""
     if isinstance(error, Conflict):
         return f"{error.message}; name its manager with --field-manager, or add --force-conflicts"

@@ -56,7 +56,7 @@ class Resolver:
         async with self._asking.setdefault(wanted, asyncio.Lock()):
             entry = self._known.get(wanted)
             if entry is None or self._monotonic() >= entry.until or (urgent and entry.resource is None):
-                entry = self._remember(wanted, await self._look(group, kind, version))
+                entry = self._remember(wanted, await self._find(group, kind, version))
         if entry.resource is None:
             raise KindNotServed(group, kind)
         return entry.resource
@@ -81,7 +81,7 @@ class Resolver:
         self._known = {wanted: entry for wanted, entry in self._known.items() if now < entry.until}
         self._asking = {wanted: lock for wanted, lock in self._asking.items() if lock.locked()}
 
-    async def _look(self, group: str, kind: str, version: str | None) -> Resource | None:
+    async def _find(self, group: str, kind: str, version: str | None) -> Resource | None:
         if version is not None and (resource := await self._in_version(group, version, kind)):
             return resource
         for served in await self._versions(group):

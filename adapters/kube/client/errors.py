@@ -52,7 +52,7 @@ class ApiError(RequestFailed):
     """The request did not succeed.
 
     Attributes:
-        asked: the request.
+        request: the request.
         status: HTTP code; 0 when no answer came.
         reason: the Status' reason; empty when the answer was no Status.
         message: what the server, or the transport, said.
@@ -64,7 +64,7 @@ class ApiError(RequestFailed):
 
     def __init__(
         self,
-        asked: ApiRequest,
+        request: ApiRequest,
         *,
         status: int = 0,
         reason: str = "",
@@ -72,8 +72,8 @@ class ApiError(RequestFailed):
         details: Mapping[str, Any] | None = None,
         retry_after: float | None = None,
     ) -> None:
-        super().__init__(asked, status, reason, message)
-        self.asked = asked
+        super().__init__(request, status, reason, message)
+        self.request = request
         self.status = status
         self.reason = reason
         self.message = message
@@ -97,7 +97,7 @@ class ApiError(RequestFailed):
         said = said if len(said) <= _SHOWN else f"{said[:_SHOWN]}..."
         code = f" ({self.status} {self.reason}".rstrip() + ")" if self.status else ""
         advice = self.advice()
-        return f"{self.asked}: {said}{code}{f'; {advice}' if advice else ''}"
+        return f"{self.request}: {said}{code}{f'; {advice}' if advice else ''}"
 
 
 class NotFound(ApiError):  # noqa: N818 - the server's own word, as are the names below
@@ -112,7 +112,9 @@ class NotFound(ApiError):  # noqa: N818 - the server's own word, as are the name
         """Return the likely cause if the kind is not served."""
         if not self.kind_not_served:
             return ""
-        return f"the cluster does not serve {self.asked.resource}: is its CustomResourceDefinition installed?"
+        return (
+            f"the cluster does not serve {self.request.resource}: is its CustomResourceDefinition installed?"
+        )
 
 
 class AlreadyExists(ApiError):  # noqa: N818
@@ -131,13 +133,13 @@ class Forbidden(ApiError):  # noqa: N818
     def advice(self) -> str:
         """Return the permission to grant, in the terms of an RBAC rule."""
         # RBAC's message always has this form. Any other 403 comes from an admission plugin.
-        if f'cannot {self.asked.verb} resource "' not in self.message:
+        if f'cannot {self.request.verb} resource "' not in self.message:
             return "admission refuses it; the message says why"
-        plural, _, rest = self.asked.resource.partition(".")
+        plural, _, rest = self.request.resource.partition(".")
         group, slash, sub = rest.partition("/")
         plural = f"{plural}/{sub}" if slash else plural
-        where = f"in namespace {self.asked.namespace}" if self.asked.namespace else "in a ClusterRole"
-        return f'grant verb "{self.asked.verb}" on resource "{plural}" in API group "{group}" {where}'
+        where = f"in namespace {self.request.namespace}" if self.request.namespace else "in a ClusterRole"
+        return f'grant verb "{self.request.verb}" on resource "{plural}" in API group "{group}" {where}'
 
 
 class Unauthorized(ApiError):  # noqa: N818
@@ -168,14 +170,14 @@ class Throttled(ApiError):  # noqa: N818
 class Unavailable(ApiError):  # noqa: N818
     """No answer, or a 5xx. If `sent`, the request may have reached the server, and a write may be applied."""
 
-    def __init__(self, asked: ApiRequest, *, sent: bool = True, **answer: Any) -> None:
-        super().__init__(asked, **answer)
+    def __init__(self, request: ApiRequest, *, sent: bool = True, **details: Any) -> None:
+        super().__init__(request, **details)
         self.sent = sent
 
     @property
     def outcome_unknown(self) -> bool:
         """Whether the request is a write that may have been applied."""
-        return self.sent and self.asked.writes
+        return self.sent and self.request.writes
 
     def advice(self) -> str:
         """Return a warning if a write may have been applied."""
@@ -241,12 +243,12 @@ _SERVER_ERROR = 500
 
 
 def error_of(
-    asked: ApiRequest, code: int, body: Mapping[str, Any] | str, retry_after: str | None = None
+    request: ApiRequest, code: int, body: Mapping[str, Any] | str, retry_after: str | None = None
 ) -> ApiError:
     """Return the exception for an answer.
 
     Args:
-        asked: the request.
+        request: the request.
         code: HTTP code of the answer, or of a Status inside a watch.
         body: the Status as decoded JSON, or the text of any other answer.
         retry_after: the header of that name.
@@ -260,7 +262,7 @@ def error_of(
         _BY_REASON.get(reason) or _BY_CODE.get(code) or (Unavailable if code >= _SERVER_ERROR else ApiError)
     )
     return kind(
-        asked,
+        request,
         status=code,
         reason=reason,
         message=message,

@@ -34,7 +34,7 @@ async def read_existing(gateway: Gateway, namespace: str, providers: Sequence[Ma
     return Existing(here=here, elsewhere=await read_all_machines(gateway, f"metadata.namespace!={namespace}"))
 
 
-async def require_answer(gateway: Gateway) -> None:
+async def require_response(gateway: Gateway) -> None:
     """Send one small request. Raise FivespotError if the server is down, or does not know the user."""
     with contextlib.suppress(NotFound, Forbidden):
         await gateway.get(CRDS, None, MACHINES.label)

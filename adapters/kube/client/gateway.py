@@ -105,7 +105,11 @@ class Gateway(Operations):
         )
         # Discovery uses the reserved slots, because urgent work may wait for its answer.
         ordinary = Transport(
-            self._send, slots=InFlight(in_flight), turn=self.gate.turn, fence=self._fence, **shared
+            self._send,
+            slots=InFlight(in_flight),
+            wait_for_turn=self.gate.wait_for_turn,
+            fence=self._fence,
+            **shared,
         )
         super().__init__(ordinary, self.reserved.resolver)
         # For writes that urgent work can do without: if they hang, they hold none of its slots.

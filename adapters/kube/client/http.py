@@ -96,7 +96,7 @@ class UrgentGate:
             if not self._urgent:
                 self._clear.set()
 
-    async def turn(self) -> None:
+    async def wait_for_turn(self) -> None:
         """Wait until no urgent work is in progress, but at most _YIELD seconds."""
         if self._urgent:
             with suppress(TimeoutError):
@@ -119,7 +119,7 @@ class Transport:
         server: the server's name in messages.
         answered: see `Answered`.
         heard: called whenever the server sends something.
-        turn: awaited before each request, but not before a watch.
+        wait_for_turn: awaited before each request, but not before a watch.
         fence: called immediately before each write. A write is cancelled when the fence no longer allows
             it. Else it could wait in a queue here and be applied while another process leads.
         urgent: whether to hedge requests, except creations. Other writes are idempotent or conditional.
@@ -131,11 +131,11 @@ class Transport:
     _server: str
     _answered: Answered = uncounted
     _heard: Callable[[], None] = lambda: None
-    _turn: Callable[[], Awaitable[None]] = no_wait
+    _wait_for_turn: Callable[[], Awaitable[None]] = no_wait
     _fence: Fence = unfenced
     urgent: bool = False
 
-    async def read(self, asked: ApiRequest, path: str, params: Params | None = None) -> bytes:
+    async def read(self, request: ApiRequest, path: str, params: Params | None = None) -> bytes:
         """Return a GET's answer. Retry a few times in seconds if the server is unavailable or throttles.
 
         Raises:
@@ -146,7 +146,7 @@ class Transport:
         while True:
             tries += 1
             try:
-                return await self.once(asked, "GET", path, params=params)
+                return await self.once(request, "GET", path, params=params)
             except ApiError as error:
                 delay = before_retry(error, tries, now() - begun, JITTER, urgent=self.urgent)
                 if delay is None:
@@ -155,7 +155,7 @@ class Transport:
 
     async def once(
         self,
-        asked: ApiRequest,
+        request: ApiRequest,
         method: str,
         path: str,
         *,
@@ -170,12 +170,15 @@ class Transport:
             LeadershipLost: the request is a write, and this process does not lead. Nothing was sent.
         """
         content = None if body is None else frames.encode(body)
-        await self._turn()
-        async with nullcontext() if self._slots is None else self._slots.slot(asked):
+        await self._wait_for_turn()
+        async with nullcontext() if self._slots is None else self._slots.slot(request):
             try:
-                async with _time_limit(self._fence if asked.writes else unfenced), AsyncExitStack() as stack:
+                async with (
+                    _time_limit(self._fence if request.writes else unfenced),
+                    AsyncExitStack() as stack,
+                ):
                     response = await self._open(
-                        asked,
+                        request,
                         stack,
                         lambda: self._send(
                             method,
@@ -186,18 +189,18 @@ class Transport:
                             timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT, sock_read=SILENCE),
                         ),
                     )
-                    answer = await self._whole(response)
+                    content = await self._whole(response)
             except _TRANSPORT as error:
-                self._answered(asked.verb, 0)
-                raise self._unavailable(asked, error) from error
-        self._told(asked, response)
+                self._answered(request.verb, 0)
+                raise self._unavailable(request, error) from error
+        self._told(request, response)
         if _succeeded(response):
-            return answer
-        raise _refused(asked, response, answer)
+            return content
+        raise _refused(request, response, content)
 
     async def lines(
         self,
-        asked: ApiRequest,
+        request: ApiRequest,
         path: str,
         params: Params,
         silence: float,
@@ -206,7 +209,7 @@ class Transport:
         """Yield the lines of a stream in batches, as they arrive, until the server ends the stream.
 
         Args:
-            asked: the request.
+            request: the request.
             path: URL path.
             params: query.
             silence: seconds without a byte after which the connection counts as dead.
@@ -220,7 +223,7 @@ class Transport:
                 # This limit ends with the headers. It detects a server that connects but never answers.
                 async with asyncio.timeout(SILENCE):
                     response = await self._open(
-                        asked,
+                        request,
                         stack,
                         lambda: self._send(
                             "GET",
@@ -232,34 +235,34 @@ class Transport:
                             timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT, sock_read=silence),
                         ),
                     )
-                    self._told(asked, response)
+                    self._told(request, response)
                     if not _succeeded(response):
-                        raise _refused(asked, response, await self._whole(response))
+                        raise _refused(request, response, await self._whole(response))
                 opened()
                 splitter = frames.Frames(min(self._bound, frames.FRAME_BYTES))
                 async for chunk in response.content.iter_any():
                     self._heard()
                     yield splitter.feed(chunk)
         except _TRANSPORT as error:
-            self._answered(asked.verb, 0)
-            raise self._unavailable(asked, error) from error
+            self._answered(request.verb, 0)
+            raise self._unavailable(request, error) from error
 
-    def _told(self, asked: ApiRequest, response: aiohttp.ClientResponse) -> None:
+    def _told(self, request: ApiRequest, response: aiohttp.ClientResponse) -> None:
         self._heard()
-        self._answered(asked.verb, response.status)
+        self._answered(request.verb, response.status)
 
     async def _open(
         self,
-        asked: ApiRequest,
+        request: ApiRequest,
         stack: AsyncExitStack,
         send: Callable[[], AbstractAsyncContextManager[aiohttp.ClientResponse]],
     ) -> aiohttp.ClientResponse:
         """Return the response as soon as its headers have arrived. `stack` closes it."""
-        if not self.urgent or asked.verb == "create":
+        if not self.urgent or request.verb == "create":
             return await stack.enter_async_context(send())
 
         async def attempt() -> aiohttp.ClientResponse:
-            if asked.writes:
+            if request.writes:
                 self._fence()
             return await stack.enter_async_context(send())
 
@@ -274,13 +277,13 @@ class Transport:
             pieces.append(piece)
         return b"".join(pieces)
 
-    def _unavailable(self, asked: ApiRequest, error: Exception) -> Unavailable:
+    def _unavailable(self, request: ApiRequest, error: Exception) -> Unavailable:
         # The text of a ClientConnectorError is mostly about aiohttp; its `os_error` has the cause.
         cause = error.os_error if isinstance(error, aiohttp.ClientConnectorError) else error
         said = str(cause) or ("no answer in time" if isinstance(error, TimeoutError) else "")
         kind = "" if isinstance(error, frames.BadAnswer) else f" ({type(error).__name__})"
         message = f"{self._server}: {f'{said}{kind}'.strip()}"
-        return Unavailable(asked, sent=not isinstance(error, _NOT_SENT), message=message)
+        return Unavailable(request, sent=not isinstance(error, _NOT_SENT), message=message)
 
 
 @asynccontextmanager
@@ -313,6 +316,6 @@ def _succeeded(response: aiohttp.ClientResponse) -> bool:
     return response.status < HTTPStatus.MULTIPLE_CHOICES
 
 
-def _refused(asked: ApiRequest, response: aiohttp.ClientResponse, answer: bytes) -> ApiError:
+def _refused(request: ApiRequest, response: aiohttp.ClientResponse, content: bytes) -> ApiError:
     retry_after = response.headers.get("Retry-After")
-    return error_of(asked, response.status, frames.decode_error(answer), retry_after)
+    return error_of(request, response.status, frames.decode_error(content), retry_after)

@@ -32,11 +32,11 @@ class InFlight:
         self._waiting: dict[_Flow, deque[asyncio.Future[None]]] = {}
 
     @asynccontextmanager
-    async def slot(self, asked: ApiRequest) -> AsyncIterator[None]:
+    async def slot(self, request: ApiRequest) -> AsyncIterator[None]:
         """Wait for a slot, and hold it during the block."""
-        flow, loop = (asked.namespace, asked.verb == "create"), asyncio.get_running_loop()
+        flow, loop = (request.namespace, request.verb == "create"), asyncio.get_running_loop()
         admitted, timer = loop.create_future(), None
-        if self._slow_after is not None and asked.writes:
+        if self._slow_after is not None and request.writes:
             timer = loop.call_later(self._slow_after, self._step_aside, flow, admitted)
         self._waiting.setdefault(flow, deque()).append(admitted)
         self._admit()

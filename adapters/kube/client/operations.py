@@ -44,7 +44,7 @@ class ListResult:
     The objects are still encoded. Decoded ones are four times as large, and callers seldom need all at once.
     """
 
-    asked: ApiRequest
+    request: ApiRequest
     pages: tuple[ListPage, ...]
     resource_version: str
 
@@ -54,7 +54,7 @@ class ListResult:
             for page in self.pages:
                 yield from page.each()
         except frames.BadAnswer as error:
-            raise Unavailable(self.asked, message=str(error)) from error
+            raise Unavailable(self.request, message=str(error)) from error
 
     @property
     def items(self) -> tuple[Object, ...]:
@@ -76,9 +76,9 @@ class Operations:
             NotFound: the object does not exist, or (`kind_not_served`) the server does not serve its kind.
             ApiError: the request failed. The object may or may not exist.
         """
-        asked = ApiRequest("get", resource.label, namespace, name)
+        request = ApiRequest("get", resource.label, namespace, name)
         with self._learning(resource):
-            return decoded(asked, await self._transport.read(asked, resource.path(namespace, name)))
+            return decoded(request, await self._transport.read(request, resource.path(namespace, name)))
 
     async def list(
         self,
@@ -96,23 +96,23 @@ class Operations:
         With `cached`, the server answers from its cache, which may lag behind. Otherwise a busy server first
         waits about 50 ms until its cache is current.
         """
-        asked = ApiRequest("list", resource.label, namespace)
+        request = ApiRequest("list", resource.label, namespace)
         path = resource.path(namespace)
         selectors = _selectors(label_selector, field_selector) | ({"resourceVersion": "0"} if cached else {})
         with self._learning(resource):
             for _ in range(2):
                 with suppress(Gone):
-                    return await self._pages(asked, resource, path, selectors, PAGE)
-            return await self._pages(asked, resource, path, selectors, 0)
+                    return await self._pages(request, resource, path, selectors, PAGE)
+            return await self._pages(request, resource, path, selectors, 0)
 
     async def current_version(
         self, resource: Resource, namespace: str | None, field_selector: str | None
     ) -> str:
         """Return a list's present resourceVersion. It reads one object at most, and does not retry."""
-        asked = ApiRequest("list", resource.label, namespace)
+        request = ApiRequest("list", resource.label, namespace)
         params: dict[str, str | int] = {**_selectors(None, field_selector), "limit": 1}
-        answer = await self._transport.once(asked, "GET", resource.path(namespace), params=params)
-        return _page(asked, resource, answer).resource_version
+        response = await self._transport.once(request, "GET", resource.path(namespace), params=params)
+        return _page(request, resource, response).resource_version
 
     async def watch(
         self,
@@ -135,7 +135,7 @@ class Operations:
             Gone: the version is too old; list again.
             ApiError: the server refused the watch, or it broke; resume from the last version seen.
         """
-        asked = ApiRequest("watch", resource.label, namespace)
+        request = ApiRequest("watch", resource.label, namespace)
         params: dict[str, str | int] = {
             "watch": "true",
             "allowWatchBookmarks": "true",
@@ -145,11 +145,11 @@ class Operations:
         }
         path = resource.path(namespace)
         async with aclosing(
-            self._transport.lines(asked, path, params, timeout_seconds + _GRACE_SECONDS, opened)
+            self._transport.lines(request, path, params, timeout_seconds + _GRACE_SECONDS, opened)
         ) as batches:
             async for lines in batches:
                 for line in lines:
-                    yield _event(asked, line)
+                    yield _event(request, line)
 
     async def resolve(self, group: str, kind: str, version: str | None = None) -> Resource:
         """Return the resource of a kind, in `version` if that is served, else in the group's preferred one.
@@ -184,12 +184,12 @@ class Operations:
         """
         metadata = body.get("metadata")
         name = metadata.get("name") if isinstance(metadata, Mapping) else None
-        asked = ApiRequest("create", resource.label, namespace, name)
+        request = ApiRequest("create", resource.label, namespace, name)
         query = {"fieldManager": field_manager}
         query |= {"fieldValidation": "Strict"} if strict else {}
         query |= {"dryRun": "All"} if dry_run else {}
         with self._learning(resource):
-            return await self._write(asked, "POST", resource.path(namespace), _typed(resource, body), query)
+            return await self._write(request, "POST", resource.path(namespace), _typed(resource, body), query)
 
     async def update(self, resource: Resource, namespace: str | None, body: Mapping[str, Any]) -> Object:
         """PUT a whole object. The body needs the `metadata.resourceVersion` of the object that it replaces.
@@ -204,11 +204,11 @@ class Operations:
         if not name or not version:
             message = f"an update of {resource.label} {name!r} needs the resourceVersion that it replaces"
             raise ValueError(message)
-        asked = ApiRequest("update", resource.label, namespace, name)
+        request = ApiRequest("update", resource.label, namespace, name)
         query = {"fieldManager": FIELD_MANAGER}
         path = resource.path(namespace, name)
         with self._learning(resource):
-            return await self._write(asked, "PUT", path, _typed(resource, body), query)
+            return await self._write(request, "PUT", path, _typed(resource, body), query)
 
     async def merge_patch(
         self,
@@ -287,7 +287,7 @@ class Operations:
             if error.details:
                 raise
             raise Conflict(
-                error.asked, status=error.status, reason=error.reason, message=error.message
+                error.request, status=error.status, reason=error.reason, message=error.message
             ) from error
 
     async def delete(
@@ -309,13 +309,13 @@ class Operations:
             NotFound: the object does not exist.
             Conflict: the object of that name has another uid.
         """
-        asked = ApiRequest("delete", resource.label, namespace, name)
+        request = ApiRequest("delete", resource.label, namespace, name)
         options = _delete_options(uid, grace_seconds)
         if propagation is not None:
             options["propagationPolicy"] = propagation
         with self._learning(resource):
-            answer = await self._write(asked, "DELETE", resource.path(namespace, name), options)
-        return None if answer.get("kind") == "Status" else answer
+            response = await self._write(request, "DELETE", resource.path(namespace, name), options)
+        return None if response.get("kind") == "Status" else response
 
     async def evict(
         self, namespace: str, name: str, uid: str | None = None, grace_seconds: int | None = None
@@ -327,14 +327,14 @@ class Operations:
             NotFound: the pod does not exist.
             Conflict: the pod of that name has another uid.
         """
-        asked = ApiRequest("create", f"{PODS.label}/eviction", namespace, name)
+        request = ApiRequest("create", f"{PODS.label}/eviction", namespace, name)
         body = {
             "apiVersion": "policy/v1",
             "kind": "Eviction",
             "metadata": {"name": name, "namespace": namespace},
             "deleteOptions": _delete_options(uid, grace_seconds),
         }
-        await self._write(asked, "POST", PODS.path(namespace, name, "eviction"), body)
+        await self._write(request, "POST", PODS.path(namespace, name, "eviction"), body)
 
     async def _patch(
         self,
@@ -345,34 +345,39 @@ class Operations:
     ) -> Object:
         resource, namespace, name, subresource = target
         label = f"{resource.label}/{subresource}" if subresource else resource.label
-        asked = ApiRequest("patch", label, namespace, name)
+        request = ApiRequest("patch", label, namespace, name)
         path = resource.path(namespace, name, subresource)
         with self._learning(resource):
-            answer = await self._transport.once(
-                asked, "PATCH", path, params=query, body=body, content_type=content_type
+            response = await self._transport.once(
+                request, "PATCH", path, params=query, body=body, content_type=content_type
             )
-        return decoded(asked, answer)
+        return decoded(request, response)
 
     async def _write(
-        self, asked: ApiRequest, method: str, path: str, body: object, query: Mapping[str, str] | None = None
+        self,
+        request: ApiRequest,
+        method: str,
+        path: str,
+        body: object,
+        query: Mapping[str, str] | None = None,
     ) -> Object:
-        return decoded(asked, await self._transport.once(asked, method, path, params=query, body=body))
+        return decoded(request, await self._transport.once(request, method, path, params=query, body=body))
 
     async def document(self, path: str) -> Object:
         """Return what the server has at a path that names no object, such as `/apis`."""
-        asked = ApiRequest("get", path)
-        return decoded(asked, await self._transport.read(asked, path))
+        request = ApiRequest("get", path)
+        return decoded(request, await self._transport.read(request, path))
 
     async def _pages(
-        self, asked: ApiRequest, resource: Resource, path: str, selectors: Mapping[str, str], limit: int
+        self, request: ApiRequest, resource: Resource, path: str, selectors: Mapping[str, str], limit: int
     ) -> ListResult:
         pages: list[ListPage] = []
         params: dict[str, str | int] = {**selectors, **({"limit": limit} if limit else {})}
         while True:
-            page = _page(asked, resource, await self._transport.read(asked, path, params))
+            page = _page(request, resource, await self._transport.read(request, path, params))
             pages.append(page)
             if not page.more:
-                return ListResult(asked, tuple(pages), page.resource_version)
+                return ListResult(request, tuple(pages), page.resource_version)
             params["continue"] = page.more
 
     @contextmanager
@@ -391,29 +396,29 @@ def _monotonic() -> float:
     return asyncio.get_running_loop().time()
 
 
-def decoded(asked: ApiRequest, answer: bytes) -> Object:
+def decoded(request: ApiRequest, response: bytes) -> Object:
     """Return the object in an answer; raise Unavailable if it cannot be decoded."""
     try:
-        return frames.decode_object(answer)
+        return frames.decode_object(response)
     except frames.BadAnswer as error:
-        raise Unavailable(asked, message=str(error)) from error
+        raise Unavailable(request, message=str(error)) from error
 
 
-def _page(asked: ApiRequest, resource: Resource, answer: bytes) -> ListPage:
+def _page(request: ApiRequest, resource: Resource, response: bytes) -> ListPage:
     try:
-        return frames.decode_page(answer, resource)
+        return frames.decode_page(response, resource)
     except frames.BadAnswer as error:
-        raise Unavailable(asked, message=str(error)) from error
+        raise Unavailable(request, message=str(error)) from error
 
 
-def _event(asked: ApiRequest, line: bytes) -> WatchEvent:
+def _event(request: ApiRequest, line: bytes) -> WatchEvent:
     try:
         event = frames.decode_event(line)
     except frames.BadAnswer as error:
-        raise Unavailable(asked, message=str(error)) from error
+        raise Unavailable(request, message=str(error)) from error
     if event.type == "ERROR":
         code = event.object.get("code")
-        raise error_of(asked, code if isinstance(code, int) else 0, event.object)
+        raise error_of(request, code if isinstance(code, int) else 0, event.object)
     return event
 
 

@@ -114,18 +114,18 @@ async def permissions(
     `account` is the namespace and name of the ServiceAccount to check; None for the user of the gateway.
     `remedy` grants all of these rights; without it, each finding has the rule to grant.
     """
-    asked = list(dict.fromkeys(rights))
+    distinct = list(dict.fromkeys(rights))
     try:
         me = await identity(gateway)
         user = me if account is None else user_of(*account)
         # A review of our own rights needs no permission.
         other = None if user == me else account
-        granted = await asyncio.gather(*(_is_granted(gateway, right, other) for right in asked))
+        granted = await asyncio.gather(*(_is_granted(gateway, right, other) for right in distinct))
     except ApiError as error:
         return [unread(subject, error)]
-    denied = [right for right, allowed in zip(asked, granted, strict=True) if not allowed]
+    denied = [right for right, allowed in zip(distinct, granted, strict=True) if not allowed]
     if not denied:
-        return [ok(subject, f"all {len(asked)} are granted to {user}")]
+        return [ok(subject, f"all {len(distinct)} are granted to {user}")]
     return [
         found(subject, f"{user} {missing}" if other else missing, remedy or fix)
         for found, optional in ((failed, False), (warning, True))

@@ -81,7 +81,11 @@ class WorkerLoop:
         waited = functools.partial(metrics.waited, self._name)
         self._queue = WorkQueue(clock, urgency=self._urgency, tenant=namespace_of, waited=waited)
         self.events = EventRecorder(
-            self._gateway, clock, self._reporter, on_dropped=metrics.event_dropped, turn=self._queue.quiet
+            self._gateway,
+            clock,
+            self._reporter,
+            on_dropped=metrics.event_dropped,
+            wait_for_turn=self._queue.quiet,
         )
         metrics.watch_queue(self._name, self._queue.__len__)
 

@@ -104,8 +104,8 @@ async def lead(
 ) -> None:
     """Run controllers while this process leads, or at once without election, until `process.stop` is set.
 
-    At shutdown, the reconciles in flight finish, and then the Lease is released. After `finish_timeout` seconds, or
-    if a controller fails, the Lease is left to expire: a cancelled request may still be applied.
+    At shutdown, the reconciles in flight finish, and then the Lease is released. After `finish_timeout`
+    seconds, or if a controller fails, the Lease is left to expire: a cancelled request may still apply.
 
     Raises:
         LeadershipLost: this process led, and no longer does.
@@ -118,10 +118,10 @@ async def lead(
     won, elected = _election_steps(process, election, default_name, elector)
     work = asyncio.ensure_future(_run_all(controllers, won))
     electing = asyncio.ensure_future(elected())
-    asked = asyncio.ensure_future(process.stop.wait())
+    stopping = asyncio.ensure_future(process.stop.wait())
     try:
-        await asyncio.wait((work, electing, asked), return_when=asyncio.FIRST_COMPLETED)
-        if asked.done() and not work.done() and (elector is None or elector.leads()):
+        await asyncio.wait((work, electing, stopping), return_when=asyncio.FIRST_COMPLETED)
+        if stopping.done() and not work.done() and (elector is None or elector.leads()):
             for controller in controllers:
                 controller.stop()
             await asyncio.wait((work, electing), timeout=finish_timeout, return_when=asyncio.FIRST_COMPLETED)
@@ -132,7 +132,7 @@ async def lead(
                 )
     finally:
         finished = work.done()
-        await cancel_and_wait(work, electing, asked)
+        await cancel_and_wait(work, electing, stopping)
     if not electing.cancelled():
         electing.result()
     if finished:

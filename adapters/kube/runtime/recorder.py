@@ -84,7 +84,7 @@ class EventRecorder:
         clock: `now` for the times in Events, `monotonic` to find repetitions.
         controller: the name of the reporting controller, and of the field manager.
         on_dropped: called for each Event that did not fit into the queue, or still waited at the end.
-        turn: awaited before each is published, so that more urgent writes go first.
+        wait_for_turn: awaited before each is published, so that more urgent writes go first.
         repeats: whether to publish repetitions. Without, each series takes one request, even if it fails.
     """
 
@@ -92,7 +92,7 @@ class EventRecorder:
     _clock: Clock
     _controller: str
     _on_dropped: Callable[[], None] = lambda: None
-    _turn: Callable[[], Awaitable[object]] = no_wait
+    _wait_for_turn: Callable[[], Awaitable[object]] = no_wait
     _repeats: bool = True
     _queue: asyncio.Queue[_Series] = attrs.field(init=False, factory=lambda: asyncio.Queue(_WAITING))
     _series: dict[_Said, _Series] = attrs.field(init=False, factory=dict)
@@ -153,7 +153,7 @@ class EventRecorder:
         """Publish until cancelled. Raise LeadershipLost if this process no longer leads."""
         while True:
             series = await self._queue.get()
-            await self._turn()
+            await self._wait_for_turn()
             series.waiting = False
             try:
                 await self._publish(series)

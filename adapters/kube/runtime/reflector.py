@@ -36,7 +36,7 @@ _LOG = logging.getLogger(__name__)
 
 SHORTEST, LONGEST = 120.0, 240.0
 """Limits of a watch's timeout in seconds. It is random, so that watches do not all end together."""
-LOOK_AGAIN = 30.0
+RECHECK_INTERVAL = 30.0
 """Seconds, plus or minus 20 %, after which a kind that is not served is listed again."""
 _LONGEST_RETRY_AFTER = 60.0
 """The longest Retry-After to respect, in seconds: a wrong header must not stop the reflector for good."""
@@ -168,7 +168,7 @@ class Reflector(Generic[V]):
 
     def forget(self, namespace: str | None, name: str, uid: str | None = None) -> None:
         """Remove an object that the server reported gone: by a 404, or by a deletion without finalizers."""
-        self._report(self._state.forgotten((namespace or "", name), uid))
+        self._report(self._state.remove_gone((namespace or "", name), uid))
 
     def is_gone(self, namespace: str | None, name: str) -> bool:
         """Whether the server reported this name's object deleted. A live read is then unnecessary."""
@@ -233,19 +233,19 @@ class Reflector(Generic[V]):
         lasted = self._clock.monotonic() - begun
         self._interrupted = error is not None or abs(lasted - seconds) > _PUNCTUAL
         # A restored server may have passed our version by the time that it answers.
-        if isinstance(error, Unavailable) and error.asked.verb == "list":
+        if isinstance(error, Unavailable) and error.request.verb == "list":
             self._state.expired()
         settled = lasted >= _SETTLED
         # Events followed by "too old" are no progress, so the back-off must not start again.
         if settled or (delivered and not isinstance(error, Gone | NotFound)):
             self._failures, self._outdated = 0, False
-        return self._ended(error)
+        return self._delay_after(error)
 
     async def _went_back(self) -> bool:
         current = await self._gateway.current_version(self.resource, self._namespace, self._field_selector)
         return self._state.went_back(current)
 
-    def _ended(self, error: ApiError | None) -> float:
+    def _delay_after(self, error: ApiError | None) -> float:
         # A 404 may mean that the kind is no longer served. A list will tell. The version is useless anyway.
         if isinstance(error, Gone | NotFound):
             self._count("gone")
@@ -272,7 +272,7 @@ class Reflector(Generic[V]):
             self._on_served_change(False)  # noqa: FBT003 - the callback's only argument
         self.failing, self._failures, self._failing_since = None, 0, float("inf")
         self.synced.set()
-        return LOOK_AGAIN * self._random.uniform(0.8, 1.2)
+        return RECHECK_INTERVAL * self._random.uniform(0.8, 1.2)
 
     def _failed(self, error: ApiError) -> float:
         self._failures += 1

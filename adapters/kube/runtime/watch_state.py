@@ -194,7 +194,7 @@ class Watching(Generic[V]):
         self._ahead.add(key)
         return self._put(key, stamp, item)
 
-    def forgotten(self, key: Key, uid: str | None) -> CacheChange[V] | None:
+    def remove_gone(self, key: Key, uid: str | None) -> CacheChange[V] | None:
         """Remove an object that the server reported gone. Return None if that name and uid are not cached."""
         stamp = self._stamps.get(key)
         if stamp is not None and uid is not None and uid != stamp.uid:

@@ -275,10 +275,10 @@ class Watches:
             on_change=lambda key, old, new: self._change(stream, key, old, new),
             on_served_change=lambda served: None if served else lost.set(),
             on_end=lambda reason: self._metrics.restarted(stream.kind, reason),
-            on_failing=lambda: self._look_whether_reliable(stream, running),
+            on_failing=lambda: self._check_reliability(stream, running),
         )
 
-    def _look_whether_reliable(self, stream: WatchSpec[Any], running: _Running) -> None:
+    def _check_reliability(self, stream: WatchSpec[Any], running: _Running) -> None:
         reflector, before = running.reflector, running.denied
         now, recovered = self._clock.monotonic(), False
         if reflector is None or reflector.failing is None:

@@ -30,8 +30,8 @@ from fivespot.core.agent.owner.obstacles import obstacles, session_count
 from fivespot.core.agent.owner.power import is_on_battery
 from fivespot.core.agent.owner.sleep import lock_end
 from fivespot.core.errors import FivespotError
-from fivespot.core.protocol.duties import UNLOCK
-from fivespot.core.protocol.marks import node_patch
+from fivespot.core.protocol.features import UNLOCK
+from fivespot.core.protocol.node_metadata import node_patch
 from fivespot.core.protocol.request import request_annotations
 from fivespot.core.text import counted, listed
 

@@ -37,7 +37,7 @@ from fivespot.core.agent.install.installation import (
 from fivespot.core.agent.install.units import agent_unit, proxy_file
 from fivespot.core.distributions import KUBELET_KUBECONFIGS, WITH_SYSTEMD
 from fivespot.core.errors import FivespotError
-from fivespot.core.protocol.duties import FLAG_TRIGGERS, Trigger
+from fivespot.core.protocol.features import FLAG_TRIGGERS, Trigger
 
 _host_root = setting(
     "--host-root",

@@ -13,7 +13,7 @@ import attrs
 from fivespot.core.agent.config.patterns import ARGV_PREFIX, Pattern, read_entry
 from fivespot.core.agent.config.toml_lines import Place, lines
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.protocol.duties import TRIGGERS, Trigger, events_of
+from fivespot.core.protocol.features import TRIGGERS, Trigger, events_of
 
 DEFAULT_PATH: Final = "/etc/5spot/reclaim.toml"
 

@@ -6,7 +6,7 @@ from fivespot.core.agent.config.config_map import with_known_keys
 from fivespot.core.agent.config.errors import NothingToMatch, UnusableConfig
 from fivespot.core.agent.config.file import AgentConfig, InvalidConfig, parse
 from fivespot.core.names import AGENT_CONFIG
-from fivespot.core.protocol.duties import AGENT_FIELDS
+from fivespot.core.protocol.features import AGENT_FIELDS
 from fivespot.core.text import one_line
 
 COPY_PATH: Final = "/var/lib/5spot/reclaim.toml"

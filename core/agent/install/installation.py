@@ -176,7 +176,7 @@ def _list_losses(old: AgentConfig, new: AgentConfig) -> Iterator[str]:
     if old.armed and (added := _beyond(new, old, exception=True)):
         yield f"the agent has new exceptions, which never take the machine back: {added}"
     for it in old.triggers:
-        if it not in new.triggers and not it.mark:
+        if it not in new.triggers and not it.annotation:
             yield f"{it.event} no longer takes the machine back; to keep that, add {it.option}"
     if old.scope is Scope.ALL and new.scope is not Scope.ALL:
         yield 'programs in pods no longer take the machine back; to keep that, write scope = "all"'

@@ -10,7 +10,7 @@ from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.instant import format_instant, from_seconds, later
 from fivespot.core.names import KEPT_UNTIL
-from fivespot.core.protocol.marks import LONGEST_KEEP, node_patch
+from fivespot.core.protocol.node_metadata import LONGEST_KEEP, node_patch
 from fivespot.core.protocol.request import KEEP_REASON
 
 WAITING_NAME: Final = "kept-until"

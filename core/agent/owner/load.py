@@ -10,12 +10,12 @@ from typing import Final
 import attrs
 
 from fivespot.core.agent.owner.presence import Sign
-from fivespot.core.protocol import duties
+from fivespot.core.protocol import features
 from fivespot.core.protocol.request import reason_of_trigger
 
 WINDOW: Final = 30
 """Seconds over which the load is averaged."""
-BUSY: Final = reason_of_trigger(duties.LOAD, "busy")
+BUSY: Final = reason_of_trigger(features.LOAD, "busy")
 """The reason of a request. It has no number, since everyone who can read the Node sees it."""
 
 

@@ -10,7 +10,7 @@ from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.presence import needed_absence
 from fivespot.core.agent.owner.sessions import Session, sign_at
 from fivespot.core.agent.owner.sleep import Sleep, lock_end
-from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, WAKE_UP
+from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, WAKE_UP
 from fivespot.core.protocol.request import RequestCause
 from fivespot.core.text import counted
 

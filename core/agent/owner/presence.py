@@ -11,8 +11,8 @@ from typing import Final
 import attrs
 
 from fivespot.core.agent.node import NodeState
-from fivespot.core.protocol.duties import AWAY_FOR
-from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, OwnerReport, of_duty
+from fivespot.core.protocol.features import AWAY_FOR
+from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, OwnerReport, of_feature
 
 LEAST_ABSENCE: Final = 10
 """Seconds. A shorter `awayFor` counts as this, so that a restless program cannot flood the API server."""
@@ -75,7 +75,7 @@ def needed_absence(away_for: int) -> int:
 
 def answer(*, away: bool, lock_unreported: bool = False) -> Heartbeat:
     """Return the part of a heartbeat that answers the controller's question."""
-    return of_duty(
+    return of_feature(
         AWAY_FOR,
         answer=OwnerReport.AWAY if away else OwnerReport.LOCK_UNREPORTED if lock_unreported else None,
     )

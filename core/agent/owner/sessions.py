@@ -6,12 +6,12 @@ from typing import Any, Final
 import attrs
 
 from fivespot.core.agent.owner.presence import Sign
-from fivespot.core.protocol import duties
+from fivespot.core.protocol import features
 from fivespot.core.protocol.request import reason_of_trigger
 
-LOGIN: Final = reason_of_trigger(duties.UNLOCK, "login")
-UNLOCK: Final = reason_of_trigger(duties.UNLOCK, "unlock")
-UNLOCKED: Final = reason_of_trigger(duties.UNLOCK, "not locked")
+LOGIN: Final = reason_of_trigger(features.UNLOCK, "login")
+UNLOCK: Final = reason_of_trigger(features.UNLOCK, "unlock")
+UNLOCKED: Final = reason_of_trigger(features.UNLOCK, "not locked")
 """The reasons of a request. They name no user, since everyone who can read the Node sees them."""
 
 _GRAPHICAL: Final = frozenset({"x11", "wayland", "mir"})

@@ -13,7 +13,7 @@ from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.presence import Sign, needed_absence
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.names import AGENT_PROGRAM
-from fivespot.core.protocol.duties import Trigger
+from fivespot.core.protocol.features import Trigger
 from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import RequestCause, cause_in
 from fivespot.core.text import counted, one_line

@@ -5,7 +5,7 @@ from typing import Final, NamedTuple
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.instant import later
-from fivespot.core.protocol.marks import LEASE
+from fivespot.core.protocol.node_metadata import LEASE
 
 _MARGIN: Final = timedelta(minutes=2)
 """For the network, and for the Node to become Ready."""
@@ -97,12 +97,12 @@ def _timer_alarms(node: NodeState | None, added: datetime | None) -> list[dateti
     if node is None:
         return []
     alarms = [it for it in (*loan_alarms(node), node.recheck_at, added) if it is not None]
-    marks = (it for it in (node.wake_at, node.recheck_at) if it is not None)
-    if node.kept_until is not None and any(map(node.is_kept, marks)):
+    instants = (it for it in (node.wake_at, node.recheck_at) if it is not None)
+    if node.kept_until is not None and any(map(node.is_kept, instants)):
         alarms.append(node.kept_until)
     return [it for it in alarms if not node.is_kept(it)]
 
 
 def _is_abandoned(node: NodeState, now: datetime) -> bool:
-    marks = (node.wake_at, node.recheck_at, node.awake_until)
-    return all(later(it, _ABANDONED_AFTER) < now for it in marks if it is not None)
+    instants = (node.wake_at, node.recheck_at, node.awake_until)
+    return all(later(it, _ABANDONED_AFTER) < now for it in instants if it is not None)

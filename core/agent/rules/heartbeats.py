@@ -13,7 +13,7 @@ from fivespot.core.agent.rules.scans import scan_result
 from fivespot.core.agent.rules.triggers import trigger_states
 from fivespot.core.agent.rules.watch import presence_now
 from fivespot.core.agent.state import AgentState, Clocks, StepResult
-from fivespot.core.protocol.heartbeat import RENEW_AFTER, Heartbeat, of_duty, of_words
+from fivespot.core.protocol.heartbeat import RENEW_AFTER, Heartbeat, of_feature, of_words
 
 _NO_SCAN: Final = Heartbeat(digest="none")
 _LOAN_FOLLOWS: Final = 5.0
@@ -88,7 +88,7 @@ def _heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat 
     for trigger, found in trigger_states(state).items():
         if found.problem is None:
             return None
-        heartbeat |= of_duty(trigger, works=not found.problem)
+        heartbeat |= of_feature(trigger, works=not found.problem)
     if state.heartbeats.shortage and not node.closed:
         heartbeat |= of_words(state.heartbeats.shortage.split())
     answer = _answer(state, node, clocks)

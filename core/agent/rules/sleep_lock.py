@@ -26,9 +26,9 @@ from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.rules.watch import presence_now
 from fivespot.core.agent.state import AgentState, Clocks, SleepLock, StepResult
 from fivespot.core.instant import later
-from fivespot.core.protocol.duties import KEEP_AWAKE
-from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, of_duty
-from fivespot.core.protocol.marks import LEASE
+from fivespot.core.protocol.features import KEEP_AWAKE
+from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, of_feature
+from fivespot.core.protocol.node_metadata import LEASE
 
 _CHECK_INTERVAL: Final = 5.0
 """Seconds between two checks of the battery, the lid and the lock."""
@@ -132,7 +132,7 @@ def heartbeat_part(state: AgentState) -> Heartbeat:
     """Return what a heartbeat says about `keepAwake`."""
     if lock_end(state.node) is None:
         return NO_WORDS
-    return of_duty(KEEP_AWAKE, works=state.lock.state is not Sleep.REFUSED)
+    return of_feature(KEEP_AWAKE, works=state.lock.state is not Sleep.REFUSED)
 
 
 def _is_in_use(state: AgentState) -> bool:

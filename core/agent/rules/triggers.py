@@ -7,7 +7,7 @@ from fivespot.core.agent.owner.load import BUSY, WINDOW, load_text
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.owner.sessions import UNLOCKED
 from fivespot.core.agent.state import AgentState
-from fivespot.core.protocol.duties import LOAD, UNLOCK, Trigger
+from fivespot.core.protocol.features import LOAD, UNLOCK, Trigger
 
 
 class TriggerState(NamedTuple):

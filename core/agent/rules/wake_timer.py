@@ -10,8 +10,8 @@ from fivespot.core.agent.events import TimerAnswered
 from fivespot.core.agent.owner.waking import next_alarm
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.state import AgentState, Clocks, StepResult, WakeTimer
-from fivespot.core.protocol.duties import WAKE_UP
-from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, of_duty
+from fivespot.core.protocol.features import WAKE_UP
+from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, of_feature
 from fivespot.core.retry import doubling_delay
 
 _FIRST_RETRY: Final = 10.0
@@ -64,7 +64,7 @@ def timer_problem(state: AgentState) -> str:
 
 def heartbeat_part(state: AgentState) -> Heartbeat:
     """Return what a heartbeat says about `wakeUp`. It waits for no call: no loan depends on the timer."""
-    return of_duty(WAKE_UP, works=not timer_problem(state)) if _is_asked(state) else NO_WORDS
+    return of_feature(WAKE_UP, works=not timer_problem(state)) if _is_asked(state) else NO_WORDS
 
 
 def _is_asked(state: AgentState) -> bool:

@@ -11,7 +11,7 @@ from fivespot.core.agent.owner.load import ProcessorUsage
 from fivespot.core.agent.owner.presence import Presence, Sign
 from fivespot.core.agent.rules.triggers import TriggerState, needs_sessions, trigger_states
 from fivespot.core.agent.state import AgentState, Clocks, StepResult, Watch
-from fivespot.core.protocol.duties import LOAD, Trigger
+from fivespot.core.protocol.features import LOAD, Trigger
 
 _HANGS_AFTER: Final = 10.0
 """Seconds that a read of the host may take. One on a dead network mount never ends."""

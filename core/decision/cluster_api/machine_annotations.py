@@ -9,9 +9,9 @@ from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.manifest import template_keys
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.observation import CapiMachineView
-from fivespot.core.deprecated.removal import empty_marks
+from fivespot.core.deprecated.removal import empty_annotations
 
-MARKS_OF_REMOVAL = (names.SKIP_REMEDIATION, names.EXCLUDE_NODE_DRAINING, names.EXCLUDE_VOLUME_DETACH)
+REMOVAL_ANNOTATIONS = (names.SKIP_REMEDIATION, names.EXCLUDE_NODE_DRAINING, names.EXCLUDE_VOLUME_DETACH)
 """With these, Cluster API deletes a Machine without draining its Node, and does not replace it meanwhile."""
 
 
@@ -25,10 +25,10 @@ def unpause(context: CapiContext, capi: CapiMachineView) -> tuple[AnnotateMachin
     return (AnnotateMachine(target=reference(capi), annotations={names.UNPAUSED: wake}),)
 
 
-def marks_of_removal(context: CapiContext, capi: CapiMachineView) -> dict[str, str | None]:
+def removal_annotations(context: CapiContext, capi: CapiMachineView) -> dict[str, str | None]:
     """Return the change that removes the annotations of a removal from the Machine. Those of a user stay."""
-    ours = [key for key in MARKS_OF_REMOVAL if capi.metadata.annotations.get(key) == names.FIELD_MANAGER]
-    return dict.fromkeys([*ours, *empty_marks(context, capi)])
+    ours = [key for key in REMOVAL_ANNOTATIONS if capi.metadata.annotations.get(key) == names.FIELD_MANAGER]
+    return dict.fromkeys([*ours, *empty_annotations(context, capi)])
 
 
 def machine_actions(context: CapiContext, capi: CapiMachineView) -> tuple[Action, ...]:
@@ -36,7 +36,7 @@ def machine_actions(context: CapiContext, capi: CapiMachineView) -> tuple[Action
     if context.paused_by is not None:
         return ()
     actions: list[Action] = list(unpause(context, capi))
-    if undone := marks_of_removal(context, capi):
+    if undone := removal_annotations(context, capi):
         actions.append(AnnotateMachine(target=reference(capi), annotations=undone))
     spec = context.machine.spec
     if spec is not None and (spec.machine_template or names.TEMPLATE_KEYS in capi.metadata.annotations):

@@ -11,7 +11,7 @@ import attrs
 
 from fivespot.core.decision.actions import DeletePod, EvictPod, PodEndCause
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.node.agent_duties import announces_stop
+from fivespot.core.decision.node.agent_features import announces_stop
 from fivespot.core.decision.node.disruption import explained
 from fivespot.core.decision.node.drain import confirmed_deletion, has_to_go
 from fivespot.core.decision.node.stop_work import stop_times

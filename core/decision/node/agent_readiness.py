@@ -13,9 +13,9 @@ from fivespot.core.api.machine_status import Manner, Taint
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node import messages
-from fivespot.core.decision.node.agent_duties import (
+from fivespot.core.decision.node.agent_features import (
     announces_stop,
-    duties_on,
+    features_on,
     has_list,
     is_asked,
     watches_nothing,
@@ -25,15 +25,15 @@ from fivespot.core.decision.plan import ConditionState
 from fivespot.core.instant import later
 from fivespot.core.names import AGENT_TAINT
 from fivespot.core.protocol import keys
-from fivespot.core.protocol.duties import KEEP_AWAKE, LOAD, UNLOCK, Duty
+from fivespot.core.protocol.features import KEEP_AWAKE, LOAD, UNLOCK, AgentFeature
 from fivespot.core.protocol.heartbeat import Heartbeat, OwnerReport
 
-_REASON_OF_FAILURE: Final[Mapping[Duty, str]] = {
+_REASON_OF_FAILURE: Final[Mapping[AgentFeature, str]] = {
     UNLOCK: reasons.AGENT_WITHOUT_LOGIND,
     KEEP_AWAKE: reasons.AGENT_WITHOUT_LOGIND,
     LOAD: reasons.AGENT_WITHOUT_LOAD,
 }
-"""The duties without which an agent is not ready. The failure of another harms no owner and no pod."""
+"""The features without which an agent is not ready. The failure of another harms no owner and no pod."""
 AGENT_PROBLEMS: Final = frozenset(
     {reasons.AGENT_NOT_SEEN, reasons.AGENT_SILENT, reasons.AGENT_OUTDATED, *_REASON_OF_FAILURE.values()}
 )
@@ -151,7 +151,7 @@ def _by_heartbeat(
         problem = ConditionState("False", reasons.AGENT_OUTDATED, text)
         outdated = _after_start(context, before, starting, problem)
         return Readiness(outdated.condition, min(filter(None, (outdated.until, until)), default=None))
-    if failed := [it for it in duties_on(spec, node) if it in _REASON_OF_FAILURE and not beat.confirms(it)]:
+    if failed := [it for it in features_on(spec, node) if it in _REASON_OF_FAILURE and not beat.confirms(it)]:
         text = messages.agent_fails(node.name, failed[0])
         return Readiness(ConditionState("False", _REASON_OF_FAILURE[failed[0]], text), until)
     if beat.answer is OwnerReport.LOCK_UNREPORTED and not context.keeps_host:
@@ -176,8 +176,8 @@ def _outdated(node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat) -> st
     """Return how the agent's configuration differs from the spec; empty if it does not."""
     if not has_list(spec, beat):
         return messages.agent_outdated(node.name)
-    ignored = (duty for duty in duties_on(spec, node) if beat.confirms(duty) is None)
-    return next((messages.agent_ignores(node.name, duty) for duty in ignored), "")
+    ignored = (feature for feature in features_on(spec, node) if beat.confirms(feature) is None)
+    return next((messages.agent_ignores(node.name, feature) for feature in ignored), "")
 
 
 def _after_start(
@@ -198,7 +198,7 @@ def _watching(
     if spec.reclaim and spec.reclaim.owner_first and not beat.owner_first:
         text = messages.owner_not_first(node.name, spec)
         first = ConditionState("False", reasons.OWNER_NOT_FIRST, text)
-    failures = [messages.agent_fails(node.name, it) for it in duties_on(spec, node) if it in beat.failed]
+    failures = [messages.agent_fails(node.name, it) for it in features_on(spec, node) if it in beat.failed]
     text = "; ".join((text, *failures))
     return Readiness(ConditionState("True", reasons.AGENT_WATCHING, text), until, first)
 

@@ -19,8 +19,8 @@ from fivespot.core.decision.node import messages
 from fivespot.core.decision.observation import AgentConfigView, MachineView, NodeView
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.names import AGENT_CONFIG
-from fivespot.core.protocol.duties import Trigger
-from fivespot.core.protocol.marks import is_labelled
+from fivespot.core.protocol.features import Trigger
+from fivespot.core.protocol.node_metadata import is_labelled
 
 
 def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...]:
@@ -35,17 +35,17 @@ def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...
         return ()
     text, labelled = agent_file(spec, comments=False) if spec.has_agent else None, is_labelled(node.labels)
     if isinstance(known, Unknown):
-        return _marks(node, agent=labelled, config=text)
+        return _label_steps(node, agent=labelled, config=text)
     steps = _config_map(spec, node, value_of(known)) if spec.has_agent or labelled else ()
     if not steps:
-        return _marks(node, agent=spec.has_agent, config=text)
+        return _label_steps(node, agent=spec.has_agent, config=text)
     failed = failure is not None and failure.of_agent
-    return (*steps, *_marks(node, agent=labelled, config=text)) if failed else steps
+    return (*steps, *_label_steps(node, agent=labelled, config=text)) if failed else steps
 
 
 def withdraw_list(node: NodeView) -> tuple[LabelNode, ...]:
     """Return the action that removes the list from a Node that stays in its cluster without 5-Spot."""
-    return _marks(node, agent=is_labelled(node.labels), config=None)
+    return _label_steps(node, agent=is_labelled(node.labels), config=None)
 
 
 def _config_map(
@@ -63,7 +63,7 @@ def _config_map(
     return (WriteAgentConfig(node=node.name, node_uid=node.uid, text=text, owner_first=first),)
 
 
-def _marks(node: NodeView, *, agent: bool, config: str | None) -> tuple[LabelNode, ...]:
+def _label_steps(node: NodeView, *, agent: bool, config: str | None) -> tuple[LabelNode, ...]:
     if (is_labelled(node.labels), node.annotations.get(AGENT_CONFIG)) == (agent, config):
         return ()
     return (LabelNode(node=node.name, uid=node.uid, agent=agent, config=config),)

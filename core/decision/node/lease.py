@@ -5,7 +5,7 @@ from typing import Final
 
 from fivespot.core.decision.policy import Policy
 from fivespot.core.instant import LAST_SECOND, from_seconds, later
-from fivespot.core.protocol.marks import LEASE
+from fivespot.core.protocol.node_metadata import LEASE
 
 _RENEWED_BEFORE: Final = timedelta(hours=1)
 

@@ -6,7 +6,7 @@ from typing import Final
 from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.decision.actions import PodEndCause
 from fivespot.core.names import AGENT_PROGRAM, DRAIN, LEAVING_TAINT, SYSTEM_NAMESPACE
-from fivespot.core.protocol.duties import Duty, Trigger, events_of
+from fivespot.core.protocol.features import AgentFeature, Trigger, events_of
 from fivespot.core.text import counted, listed
 
 # The Node of the machine
@@ -107,18 +107,20 @@ def agent_outdated(node: str) -> str:
     )
 
 
-def agent_ignores(node: str, duty: Duty) -> str:
-    too_old = f"too old for {duty.path} and needs an upgrade"
-    if not isinstance(duty, Trigger) or duty.mark:
+def agent_ignores(node: str, feature: AgentFeature) -> str:
+    too_old = f"too old for {feature.path} and needs an upgrade"
+    if not isinstance(feature, Trigger) or feature.annotation:
         return f"the node agent on Node {node} is {too_old}"
     return (
-        f"the node agent on Node {node} does not watch for {duty.event}: it has a list of its own without "
-        f"{duty.key} = true, or it is {too_old}; {_FOLLOW}"
+        f"the node agent on Node {node} does not watch for {feature.event}: it has a list of its own without "
+        f"{feature.key} = true, or it is {too_old}; {_FOLLOW}"
     )
 
 
-def agent_fails(node: str, duty: Duty) -> str:
-    return f"the node agent on Node {node} {duty.failure}, so {duty.path} has no effect; {duty.remedy}"
+def agent_fails(node: str, feature: AgentFeature) -> str:
+    return (
+        f"the node agent on Node {node} {feature.failure}, so {feature.path} has no effect; {feature.remedy}"
+    )
 
 
 def lock_not_reported(node: str) -> str:

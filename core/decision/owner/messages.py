@@ -4,7 +4,7 @@ from datetime import datetime
 from typing import Final
 
 from fivespot.core.instant import format_instant
-from fivespot.core.protocol.duties import Trigger
+from fivespot.core.protocol.features import Trigger
 
 NAMED_TIME: Final = "the time that the owner has named"
 
@@ -32,7 +32,7 @@ def awaits_agent(node: str, away_for: str) -> str:
 
 
 def awaits_trigger(node: str, trigger: Trigger) -> str:
-    own_list = "" if trigger.mark else f", or add {trigger.key} = true to its own list"
+    own_list = "" if trigger.annotation else f", or add {trigger.key} = true to its own list"
     return (
         f"the node agent on Node {node} has not confirmed {trigger.path}, so it could miss the owner; "
         f"if that lasts, upgrade the agent{own_list}"

@@ -2,7 +2,7 @@
 
 import attrs
 
-from fivespot.core.decision.node.agent_duties import is_asked
+from fivespot.core.decision.node.agent_features import is_asked
 from fivespot.core.decision.node.messages import cordon_stays
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Existence
@@ -39,7 +39,7 @@ def keep(
     """Claim the Node, or `close` it again."""
     claim = steps.close(context, node) if close else ()
     claim = claim or (
-        steps.claim(context, node) if context.paused_by is None else steps.mark_pods(context, node)
+        steps.claim(context, node) if context.paused_by is None else steps.annotate_pods(context, node)
     )
     return Plan(
         state=state,

@@ -8,7 +8,7 @@ from fivespot.core.api.common import Metadata
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages
 from fivespot.core.distributions import CONTROL_PLANE_LABELS
-from fivespot.core.protocol.marks import has_capi_marks
+from fivespot.core.protocol.node_metadata import has_capi_metadata
 
 LEFT_ALONE: Final = frozenset({reasons.NO_CONSENT, reasons.NODE_REFUSED, reasons.NODE_NOT_FOUND})
 """The reasons of a machine that does not touch the Node of its `spec.node`."""
@@ -23,7 +23,7 @@ class Refusal(NamedTuple):
 
 def is_of_cluster_api(node: NodeView) -> bool:
     """Whether Cluster API or k0smotron has marked the Node as a Machine's."""
-    return has_capi_marks(node.labels, node.annotations)
+    return has_capi_metadata(node.labels, node.annotations)
 
 
 def why_never_lent(node: NodeView) -> str:

@@ -10,7 +10,7 @@ from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision import messages as shared
 from fivespot.core.decision.actions import DeleteAgentConfig
 from fivespot.core.decision.knowledge import CHILD_OUT_OF_REACH, Present, Unknown, value_of
-from fivespot.core.decision.node.agent_duties import is_asked
+from fivespot.core.decision.node.agent_features import is_asked
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plain_node import messages, pods, steps

@@ -1,4 +1,4 @@
-"""What a plain Node reports about its owner, by its marks and its agent's answer (ADR/0065).
+"""What a plain Node reports about its owner, by its annotations and its agent's answer (ADR/0065).
 
 With `spec.reclaim.awayFor`, only a living agent opens a Node. `_OWNER_WAITS` has a row for each state:
 
@@ -18,7 +18,7 @@ from typing import Final, NamedTuple
 from fivespot.core import names
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.knowledge import Unknown
-from fivespot.core.decision.node.agent_duties import (
+from fivespot.core.decision.node.agent_features import (
     announces_stop,
     ignored_triggers,
     is_asked,
@@ -34,7 +34,7 @@ from fivespot.core.decision.policy import Policy
 from fivespot.core.instant import later
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.heartbeat import Heartbeat, OwnerReport
-from fivespot.core.protocol.marks import LONGEST_KEEP
+from fivespot.core.protocol.node_metadata import LONGEST_KEEP
 
 _ANSWER_COUNTS: Final = timedelta(minutes=3)
 """For how long an answer shows that the agent lives."""

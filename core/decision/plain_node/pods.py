@@ -53,7 +53,7 @@ def _request_applies(context: PlainContext, node: NodeView) -> bool:
     return any(pod.arrived_at is None or pod.arrived_at <= at for pod in unwanted(context))
 
 
-def marks_of_pods(context: PlainContext, node: NodeView) -> Mapping[str, str | None]:
+def pod_annotations(context: PlainContext, node: NodeView) -> Mapping[str, str | None]:
     """Return the change of `has-pods` on a closed Node. It also removes a request that is done or stale."""
     if not isinstance(context.obs.pods, Present):
         return {}

@@ -7,7 +7,7 @@ import attrs
 from fivespot.core import names
 from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.context import ReconcileContext
-from fivespot.core.decision.node.agent_duties import is_asked
+from fivespot.core.decision.node.agent_features import is_asked
 from fivespot.core.decision.node.lease import lease_end
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.owner.need import need_of
@@ -15,7 +15,7 @@ from fivespot.core.decision.want.target import Facts, offer_of
 from fivespot.core.decision.want.verdict import OVERDUE, Verdict, announced_end, is_punctual
 from fivespot.core.instant import format_instant, later
 from fivespot.core.protocol import keys
-from fivespot.core.protocol.duties import AWAY_FOR
+from fivespot.core.protocol.features import AWAY_FOR
 from fivespot.core.protocol.heartbeat import NO_WORDS
 from fivespot.core.protocol.keys import NodeStep
 
@@ -29,15 +29,15 @@ def unless_expired(facts: Facts, verdict: Verdict) -> Facts:
     return attrs.evolve(facts, need=need)
 
 
-def marks_for(context: ReconcileContext, node: NodeView, step: NodeStep) -> dict[str, str | None]:
+def owner_annotations(context: ReconcileContext, node: NodeView, step: NodeStep) -> dict[str, str | None]:
     """Return the annotations about the owner that the Node should have after a step. None removes one."""
     away_for, kept_until = context.machine.intent.away_for, context.facts.need.host.kept_until
     text, question = away_for.text if away_for else None, _question(context, node)
-    marks = {names.AWAY_FOR: text, names.WANTED_UNTIL: question}
+    annotations = {names.AWAY_FOR: text, names.WANTED_UNTIL: question}
     if (spec := context.machine.spec) is not None:
-        marks |= spec.trigger_marks
+        annotations |= spec.trigger_annotations
     if kept_until is None:
-        marks[names.KEPT_UNTIL] = None
+        annotations[names.KEPT_UNTIL] = None
     beat = keys.HEARTBEAT.on(node) or NO_WORDS
     if question is None:
         same = not beat.confirms(AWAY_FOR) and names.WANTED_UNTIL not in node.annotations
@@ -49,7 +49,7 @@ def marks_for(context: ReconcileContext, node: NodeView, step: NodeStep) -> dict
     else:
         may_cancel_drain = beat.is_away and context.target.decider is Decider.OWNER
         outdated = not same and (may_cancel_drain or not context.keeps_host)
-    return {**marks, names.AGENT_HEARTBEAT: None} if outdated else marks
+    return {**annotations, names.AGENT_HEARTBEAT: None} if outdated else annotations
 
 
 def _question(context: ReconcileContext, node: NodeView) -> str | None:

@@ -10,13 +10,13 @@ from fivespot.core.decision.node.labels import NO_HOURS, NOT_LENT
 from fivespot.core.decision.node.taints import applied_taints, plan_taints
 from fivespot.core.decision.observation import FoundTaint, NodeView
 from fivespot.core.decision.plain_node.context import PlainContext
-from fivespot.core.decision.plain_node.pods import marks_of_pods
-from fivespot.core.decision.plain_node.question import marks_for
-from fivespot.core.decision.plain_node.waking import recheck_mark, wake_mark
+from fivespot.core.decision.plain_node.pods import pod_annotations
+from fivespot.core.decision.plain_node.question import owner_annotations
+from fivespot.core.decision.plain_node.waking import recheck_at_value, wake_at_value
 from fivespot.core.decision.reclaim.hold_copy import copy_for_host
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.instant import format_instant
-from fivespot.core.protocol import marks
+from fivespot.core.protocol import node_metadata
 from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 
 _Texts = Mapping[str, str | None]
@@ -34,7 +34,7 @@ def has_taint(node: NodeView) -> bool:
 
 def is_closed(node: NodeView) -> bool:
     """Whether the host is its owner's: the Node has our taint, and no loan is recorded on it."""
-    return marks.is_closed([(it.key, it.effect) for it in node.taints], node.annotations)
+    return node_metadata.is_closed([(it.key, it.effect) for it in node.taints], node.annotations)
 
 
 def has_our_cordon(node: NodeView) -> bool:
@@ -47,7 +47,7 @@ def claim(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     return _change(context, node, NodeStep.CLAIM)
 
 
-def mark_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
+def annotate_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Update only `has-pods`, on a closed Node that is claimed. The owner reads it during a pause, too."""
     if context.keeps_host or names.CLAIMED_BY not in node.annotations:
         return ()
@@ -56,7 +56,7 @@ def mark_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
         node=node.name,
         resource_version=node.resource_version,
         labels={},
-        annotations=differing(node.annotations, marks_of_pods(context, node)),
+        annotations=differing(node.annotations, pod_annotations(context, node)),
     )
     return (change,) if change.annotations else ()
 
@@ -151,13 +151,13 @@ def _change(
     # If a person has lifted our cordon, the mark goes, so that it claims no later one.
     marked = has_our_cordon(node) if cordoned is None else cordoned
     closed_after = step is NodeStep.RETURN or not (context.keeps_host or step is NodeStep.LEND)
-    of_owner = marks_for(context, node, step)
+    of_owner = owner_annotations(context, node, step)
     waits = closed_after and of_owner[names.WANTED_UNTIL] is not None
     claimed = {
         **of_owner,
-        **(marks_of_pods(context, node) if closed_after else {}),
-        names.WAKE_AT: wake_mark(context, node, waits=waits),
-        names.RECHECK_AT: recheck_mark(context),
+        **(pod_annotations(context, node) if closed_after else {}),
+        names.WAKE_AT: wake_at_value(context, node, waits=waits),
+        names.RECHECK_AT: recheck_at_value(context),
         names.CLAIMED_BY: context.mark,
         names.LENT_SINCE: since,
         names.CORDONED_BY: context.mark if marked else None,

@@ -11,10 +11,10 @@ from fivespot.core.decision.want.verdict import announced_end, announced_start
 from fivespot.core.instant import format_instant, later
 from fivespot.core.names import WAKE_AT
 from fivespot.core.protocol import keys
-from fivespot.core.protocol.marks import LEASE
+from fivespot.core.protocol.node_metadata import LEASE
 
 
-def wake_mark(context: ReconcileContext, node: NodeView, *, waits: bool) -> str | None:
+def wake_at_value(context: ReconcileContext, node: NodeView, *, waits: bool) -> str | None:
     """Return the value of `wake-at`; None if only a person or a provider knows when a loan can begin.
 
     A time in the past stays as it is, unless the Node `waits`: after this patch, it is closed and asked.
@@ -31,7 +31,7 @@ def wake_mark(context: ReconcileContext, node: NodeView, *, waits: bool) -> str 
     return format_instant(start.replace(microsecond=0))
 
 
-def recheck_mark(context: ReconcileContext) -> str | None:
+def recheck_at_value(context: ReconcileContext) -> str | None:
     """Return the value of `recheck-at`. A provider announces only its next change, and nothing after it."""
     if not _wakes_up(context):
         return None

@@ -7,7 +7,7 @@ from typing import Any, Final
 from fivespot.core.api.duration import LIMIT_SECONDS, Duration
 from fivespot.core.api.machine_spec import Rejoin
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.protocol.duties import AWAY_FOR, TRIGGERS, UNLOCK, events_of
+from fivespot.core.protocol.features import AWAY_FOR, TRIGGERS, UNLOCK, events_of
 from fivespot.core.tools.inventory.pattern import with_value
 from fivespot.core.typed_time import parse_span
 

@@ -14,8 +14,8 @@ from fivespot.core.decision.plain_node.steps import is_closed
 from fivespot.core.instant import later
 from fivespot.core.names import AGENT_HEARTBEAT, AWAKE_UNTIL, RECLAIM_REQUESTED, WAKE_AT, WANTED_UNTIL
 from fivespot.core.protocol import keys
-from fivespot.core.protocol.duties import KEEP_AWAKE, LOAD, UNLOCK, WAKE_UP
-from fivespot.core.protocol.heartbeat import Heartbeat, of_duty
+from fivespot.core.protocol.features import KEEP_AWAKE, LOAD, UNLOCK, WAKE_UP
+from fivespot.core.protocol.heartbeat import Heartbeat, of_feature
 from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import reason_of_program, reason_of_trigger, request_annotations
 
@@ -94,5 +94,5 @@ def _heartbeat(config: AgentConfigView, node: NodeView, *, away: bool) -> Heartb
         return None
     beat = confirmation(config.text) | Heartbeat(owner_first=bool(config.owner_first))
     beat = beat | answer(away=away) if asked else beat
-    beat = beat | of_duty(WAKE_UP) if WAKE_AT in node.annotations else beat
-    return beat | of_duty(KEEP_AWAKE) if AWAKE_UNTIL in node.labels else beat
+    beat = beat | of_feature(WAKE_UP) if WAKE_AT in node.annotations else beat
+    return beat | of_feature(KEEP_AWAKE) if AWAKE_UNTIL in node.labels else beat

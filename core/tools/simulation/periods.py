@@ -31,10 +31,10 @@ class AnswerPeriod:
 def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[AnswerPeriod]:
     """Yield the period that contains `at`, and the following ones; none if they cannot be computed."""
     logic, members = providers[key].logic, providers.members(key[1])
-    look = logic.look(at, Forecast(members, at)) if logic is not None else None
-    if logic is None or look is None or look.active is None:
+    prediction = logic.predict(at, Forecast(members, at)) if logic is not None else None
+    if logic is None or prediction is None or prediction.active is None:
         return
-    active = look.active
+    active = prediction.active
     start = Forecast(members, at, back=True).change(logic, active) or at
     for _ in range(_MOST):
         end = Forecast(members, max(start, at)).change(logic, active)

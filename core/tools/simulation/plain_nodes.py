@@ -22,7 +22,7 @@ from fivespot.core.decision.plain_node.consent import LEFT_ALONE
 from fivespot.core.decision.plain_node.steps import TAINT
 from fivespot.core.decision.reclaim.manual import reclaimed
 from fivespot.core.instant import format_instant, later
-from fivespot.core.protocol.marks import LONGEST_KEEP
+from fivespot.core.protocol.node_metadata import LONGEST_KEEP
 from fivespot.core.tools.fleet import Machine
 from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.simulation.agents import ALWAYS_AWAY, SimulatedOwner
@@ -74,12 +74,12 @@ def with_answer(machine: MachineView, node: NodeView | None, now: datetime) -> N
     if node is None or machine.spec is None or machine.intent.away_for is None:
         return node
     beat = confirmation(agent_file(machine.spec)) | answer(away=not awaits_absence(machine))
-    marks = {
+    annotations = {
         names.AWAY_FOR: machine.intent.away_for.text,
         names.WANTED_UNTIL: format_instant(later(now, timedelta(hours=1))),
         names.AGENT_HEARTBEAT: beat.text(now),
     }
-    return attrs.evolve(node, annotations={**node.annotations, **marks})
+    return attrs.evolve(node, annotations={**node.annotations, **annotations})
 
 
 def _kept_until(machine: MachineView) -> datetime | None:

@@ -12,7 +12,7 @@ def test_request_waits_until_urgent_work_ends() -> None:
     async def story(clock: VirtualClock) -> None:
         gate = UrgentGate()
         with gate.urgent():
-            request = asyncio.ensure_future(gate.turn())
+            request = asyncio.ensure_future(gate.wait_for_turn())
             await asyncio.sleep(0.05)
             assert not request.done()
         begun = clock.monotonic()
@@ -26,7 +26,7 @@ def test_request_goes_on_when_urgent_work_takes_long() -> None:
     async def story(clock: VirtualClock) -> None:
         gate = UrgentGate()
         with gate.urgent():
-            await gate.turn()
+            await gate.wait_for_turn()
             assert clock.monotonic() == pytest.approx(1)
 
     run_virtually(story)

@@ -19,7 +19,7 @@ def test_list_overrules_our_earlier_writes(version: str) -> None:
     state.listed(restored, "50")
     state.fed(item("changed", 60))
     state.fed(item("created", 61))
-    state.forgotten(("", "deleted"), None)
+    state.remove_gone(("", "deleted"), None)
     state.listing()
     state.listed(restored, version)
     assert list(state.objects.values()) == restored

@@ -123,7 +123,7 @@ def test_deletion_of_an_earlier_object_keeps_its_successor() -> None:
 
 def test_older_events_do_not_restore_a_deleted_object() -> None:
     watching = listed(obj(1))
-    assert watching.forgotten(A, "u1") == CacheChange(A, obj(1), None)
+    assert watching.remove_gone(A, "u1") == CacheChange(A, obj(1), None)
     assert watching.event(WatchEvent("MODIFIED", obj(11))) is None
     assert watching.fed(obj(11)) is None
     assert watching.listed([obj(11)], "12") == []
@@ -133,14 +133,14 @@ def test_older_events_do_not_restore_a_deleted_object() -> None:
 
 def test_successor_of_a_deleted_object_is_cached() -> None:
     watching = listed(obj(1))
-    watching.forgotten(A, None)
+    watching.remove_gone(A, None)
     assert watching.event(WatchEvent("ADDED", obj(12, uid="u2"))) == CacheChange(A, None, obj(12, uid="u2"))
 
 
 def test_forgetting_another_uid_changes_nothing() -> None:
     watching = listed(obj(1))
-    assert watching.forgotten(A, "u2") is None
-    assert watching.forgotten(("ns", "b"), None) is None
+    assert watching.remove_gone(A, "u2") is None
+    assert watching.remove_gone(("ns", "b"), None) is None
     assert watching.objects == {A: obj(1)}
 
 
@@ -219,7 +219,7 @@ class ServerAndCache(RuleBasedStateMachine):
             uid = self.uid(name)
             self.write("DELETED", name, uid)
             if ours:
-                self.told(self.watching.forgotten(("ns", name), uid))
+                self.told(self.watching.remove_gone(("ns", name), uid))
 
     @precondition(lambda self: self.late)
     @rule()

@@ -7,7 +7,7 @@ import pytest
 
 from fivespot.core.api.machine_status import Manner, Provisioning, ReclaimState
 from fivespot.core.decision.actions import Create, Delete, Role
-from fivespot.core.decision.cluster_api.machine_annotations import MARKS_OF_REMOVAL
+from fivespot.core.decision.cluster_api.machine_annotations import REMOVAL_ANNOTATIONS
 from tests.model.observations import (
     CACHED,
     GONE,
@@ -154,6 +154,6 @@ def test_kill_switch_ends_the_wait_for_a_replacement() -> None:
 
 def test_killed_machine_in_deletion_gets_no_new_action() -> None:
     made = look(
-        leaving_now(capi_machine=capi(deleting=True, annotations=dict.fromkeys(MARKS_OF_REMOVAL, "")))
+        leaving_now(capi_machine=capi(deleting=True, annotations=dict.fromkeys(REMOVAL_ANNOTATIONS, "")))
     )
     assert (made.groups, made.status.phase) == ((), "ShuttingDown")

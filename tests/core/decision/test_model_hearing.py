@@ -10,14 +10,14 @@ from fivespot.core.protocol import keys
 from tests.model import moves, worlds
 from tests.model.life import Life
 from tests.model.moves import ACTIVE, INACTIVE, Move
-from tests.model.plain_node import duty_worlds, owner, owner_worlds, states
+from tests.model.plain_node import feature_worlds, owner, owner_worlds, states
 from tests.model.plain_node import moves as desk
 from tests.model.plain_node import worlds as plain
 from tests.model.scenarios import Step, Told, goes_on, happens
 from tests.model.worlds import life_after
 
 OWNER = owner_worlds.STARTS
-DUTY = duty_worlds.STARTS
+DUTY = feature_worlds.STARTS
 CLOSED = OWNER["closed, with a pod"]
 PHASES = {
     **{f"Cluster API, {name}": worlds.STARTS[name] for name in ("busy", "queued", "draining")},
@@ -207,9 +207,9 @@ IGNORED_ONCE = DUTY["onLoad is ignored once"]
 
 
 def test_node_of_an_old_agent_is_closed_until_the_upgrade():
-    drained = (*IGNORED_ONCE, happens(duty_worlds.old_agent_renews), goes_on)
+    drained = (*IGNORED_ONCE, happens(feature_worlds.old_agent_renews), goes_on)
     assert states.is_closed(lived(drained).fake.node)
-    assert states.is_open(lived(drained, happens(duty_worlds.agent_is_upgraded), goes_on).fake.node)
+    assert states.is_open(lived(drained, happens(feature_worlds.agent_is_upgraded), goes_on).fake.node)
 
 
 @pytest.mark.parametrize("event", [owner.toggle_agent, moves.controller_restarts])
@@ -218,6 +218,6 @@ def test_one_heartbeat_without_the_word_drains_nothing(event):
 
 
 def test_edit_in_a_pause_counts_only_after_it():
-    renews = duty_worlds.old_agent_renews
-    paused = happens(moves.toggle_pause, duty_worlds.toggle_on_load, renews, renews, moves.toggle_pause)
+    renews = feature_worlds.old_agent_renews
+    paused = happens(moves.toggle_pause, feature_worlds.toggle_on_load, renews, renews, moves.toggle_pause)
     assert works(lived(DUTY["lent, with an old agent"], paused, happens(renews)))

@@ -17,7 +17,7 @@ from fivespot.core.decision.phase import Phase
 from fivespot.core.deprecated.fields import DeprecatedObservationFields
 from tests.model import worlds
 from tests.model.laws import ALLOWED
-from tests.model.plain_node import duty_worlds, owner_worlds
+from tests.model.plain_node import feature_worlds, owner_worlds
 from tests.model.plain_node import worlds as plain
 from tests.model.walk import Walk, walk
 from tests.model.worlds import PLENTY
@@ -37,7 +37,7 @@ SHORTENED = sized(12, 300)
 """The number of states that a walk visits, except in `make test-release`."""
 WORLDS = worlds.WORLDS | {f"a Node: {name}": world for name, world in plain.WORLDS.items()}
 WORLDS |= {f"an owner: {name}": world for name, world in owner_worlds.WORLDS.items()}
-WORLDS |= {f"a duty: {name}": world for name, world in duty_worlds.WORLDS.items()}
+WORLDS |= {f"a feature: {name}": world for name, world in feature_worlds.WORLDS.items()}
 CLOSED = [name for name, world in WORLDS.items() if world.limit == PLENTY]
 
 

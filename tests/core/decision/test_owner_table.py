@@ -17,8 +17,8 @@ from fivespot.core.decision.owner.host import HostReport
 from fivespot.core.decision.plain_node.owner import owner_facts
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.instant import format_instant
-from fivespot.core.protocol.duties import AWAY_FOR
-from fivespot.core.protocol.heartbeat import OwnerReport, of_duty
+from fivespot.core.protocol.features import AWAY_FOR
+from fivespot.core.protocol.heartbeat import OwnerReport, of_feature
 from tests.model import model
 from tests.model.model import NOW
 from tests.model.observations import actions, condition
@@ -27,8 +27,8 @@ from tests.model.plain_node import states
 SECOND, MINUTE, HOUR, WEEK = (timedelta(**{unit: 1}) for unit in ("seconds", "minutes", "hours", "weeks"))
 MACHINE = model.machine(node={"name": states.NODE}, reclaim={"awayFor": "10m"})
 _LISTED = confirmation(agent_file(MACHINE.spec))
-AWAY = (_LISTED | of_duty(AWAY_FOR, answer=OwnerReport.AWAY)).words
-THERE = (_LISTED | of_duty(AWAY_FOR)).words
+AWAY = (_LISTED | of_feature(AWAY_FOR, answer=OwnerReport.AWAY)).words
+THERE = (_LISTED | of_feature(AWAY_FOR)).words
 UNASKED = {names.WANTED_UNTIL: None}
 
 
@@ -147,7 +147,9 @@ def test_open_node_stays_open_only_if_we_have_opened_it():
 def edited(reclaim: dict[str, Any], seconds: int, beat: str | None = AWAY, **parts: Any) -> Observation:
     """Return an open Node that has got a new trigger. Its agent has repeated `beat` for so long."""
     spec = model.machine(node={"name": states.NODE}, reclaim={"awayFor": "10m", **reclaim}).spec
-    marks = parts.pop("marks", {**spec.trigger_marks, names.AGENT_CONFIG: agent_file(spec, comments=False)})
+    marks = parts.pop(
+        "marks", {**spec.trigger_annotations, names.AGENT_CONFIG: agent_file(spec, comments=False)}
+    )
     seen = HeartbeatAge(age=SECOND, renewed=True, repeated_for=seconds * SECOND)
     obs = desk(beat, marks, since=NOW - HOUR, tainted=False, heartbeat=seen, **parts)
     return attrs.evolve(obs, machine=attrs.evolve(obs.machine, spec=spec))

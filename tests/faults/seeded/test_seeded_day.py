@@ -179,7 +179,7 @@ async def _lived(clock: VirtualClock, seed: int) -> None:
         await weather
         await day.until_all("Inactive")
         await _rests(here)
-        _look_back(day)
+        _requeue_after_clock_changes(day)
 
 
 async def _rests(here: Lab) -> None:
@@ -192,7 +192,7 @@ async def _rests(here: Lab) -> None:
     assert not needless, "\n".join(map(str, needless))
 
 
-def _look_back(day: Day) -> None:
+def _requeue_after_clock_changes(day: Day) -> None:
     here = day.here
     for label in (*MADE, "nodes"):
         assert here.there(label) == []

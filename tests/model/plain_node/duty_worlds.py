@@ -1,4 +1,4 @@
-"""Moves and worlds about the later duties of an agent. `hearing_laws.py` has their laws."""
+"""Moves and worlds about the later features of an agent. `hearing_laws.py` has their laws."""
 
 from datetime import timedelta
 

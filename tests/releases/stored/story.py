@@ -12,7 +12,7 @@ from fivespot.cli.commands.override import replace_override
 from fivespot.core.decision.want.override import Override
 from fivespot.core.instant import format_instant
 from fivespot.core.names import KEPT_UNTIL, SYSTEM_NAMESPACE
-from fivespot.core.protocol.duties import KEEP_AWAKE, LOAD
+from fivespot.core.protocol.features import KEEP_AWAKE, LOAD
 from fivespot.core.protocol.request import KEEP_REASON, request_annotations
 from fivespot.core.provider.kinds import PROVIDER_KINDS
 from fivespot.core.tools.keeping_out import kill_switch_change
@@ -152,8 +152,8 @@ async def answer_away(here: Lab, *names: str) -> None:
     """Report for 10 seconds that the owners are away. The first answer begins a loan, the second opens."""
     for _ in range(2):
         for name in names:
-            duty = LOAD if PLAIN_NODES[name][1] is ON_LOAD else KEEP_AWAKE
-            here.change_node(name, annotations=_heartbeat(here, PROGRAM, *AWAY, duty.word))
+            feature = LOAD if PLAIN_NODES[name][1] is ON_LOAD else KEEP_AWAKE
+            here.change_node(name, annotations=_heartbeat(here, PROGRAM, *AWAY, feature.word))
         await here.rest(5)
 
 

@@ -7,7 +7,7 @@ import attrs
 from fivespot.core.agent.config.digest import confirmation
 from fivespot.core.agent.node import NodeState
 from fivespot.core.names import AGENT_HEARTBEAT
-from fivespot.core.protocol.duties import LOAD
+from fivespot.core.protocol.features import LOAD
 from fivespot.core.protocol.request import reason_of_program, request_annotations
 
 

@@ -116,7 +116,7 @@ class FakeApi(ApiServer):
     @property
     def streams(self) -> list[RequestInfo]:
         """The requests of the watches that are open now."""
-        return [stream.asked for stream in self._streams]
+        return [stream.info for stream in self._streams]
 
     def compact(self) -> None:
         """Forget the history: all versions but the current one are now too old."""
@@ -158,8 +158,8 @@ class FakeApi(ApiServer):
         self.problems.append(problem)
 
     def _on_streams(self, match: Callable[[RequestInfo], bool], effect: StreamEffect) -> int:
-        found = [stream for stream in self._streams if match(stream.asked)]
-        for stream in sorted(found, key=lambda stream: str(stream.asked)):
+        found = [stream for stream in self._streams if match(stream.info)]
+        for stream in sorted(found, key=lambda stream: str(stream.info)):
             stream.apply(effect)
         return len(found)
 

@@ -46,7 +46,7 @@ class K0sKubelets(BeatingKubelets):
         if self._real is not None:
             await self._real.switch_off(node)
 
-    async def look_at(self, resource: Resource, body: Object) -> None:
+    async def reconcile(self, resource: Resource, body: Object) -> None:
         """Reconcile a Node or a pod. A pod neither starts nor ends while its kubelet does not run."""
         if resource == PODS:
             meta, spec = body["metadata"], body["spec"]
@@ -54,4 +54,4 @@ class K0sKubelets(BeatingKubelets):
                 self.again(PODS, meta["namespace"], meta["name"], 0.5)
                 return
             self.images[spec["nodeName"]] |= {container["image"] for container in spec["containers"]}
-        await super().look_at(resource, body)
+        await super().reconcile(resource, body)

@@ -30,12 +30,12 @@ class BeatingKubelets(Kubelets):
             group.create_task(super().run())
             group.create_task(self._beat())
 
-    async def look_at(self, resource: Resource, body: Object) -> None:
+    async def reconcile(self, resource: Resource, body: Object) -> None:
         """Run the kubelet of a Node, or of a pod."""
         meta = body["metadata"]
         if resource == NODES and ALWAYS_ON in (meta.get("labels") or {}):
             self.keep_on(meta["name"])
-        await super().look_at(resource, body)
+        await super().reconcile(resource, body)
 
     async def _beat(self) -> None:
         """Renew the Leases of our Nodes, as kubelets do. Otherwise the Nodes become Unknown."""

@@ -51,7 +51,7 @@ class Authors:
             await asyncio.wait([task], timeout=BORROWER_WRITE_TIMEOUT)
             self._quiet_until = self._clock.monotonic() + _YIELD_SECONDS
 
-    def ended(self, pod: DeletePod | EvictPod) -> None:
+    def count_ended(self, pod: DeletePod | EvictPod) -> None:
         """Count a pod that we have ended, and publish an Event later."""
         if (why := pod.why) is None:
             return

@@ -64,7 +64,7 @@ class Child:
     def remedy(self, fault: FivespotError | None) -> str:
         """Return the end of a fault's message: how to grant the permissions for the own cluster."""
         # RBAC's message always has these words. Any other 403 comes from an admission plugin.
-        denied = isinstance(fault, Forbidden) and f'cannot {fault.asked.verb} resource "' in fault.message
+        denied = isinstance(fault, Forbidden) and f'cannot {fault.request.verb} resource "' in fault.message
         return f"; to grant it: {LEND_NODES}" if self.own and denied else ""
 
     async def close(self) -> None:

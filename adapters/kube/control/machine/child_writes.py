@@ -75,8 +75,8 @@ class ChildWrites:
                 configs = self.child.watches.reflector(streams.AGENT_CONFIGS)
                 await await_deleted(deletion, configs, SYSTEM_NAMESPACE, name, action.uid)
             case act.LabelNode():
-                marks = {"labels": dict(action.labels), "annotations": dict(action.annotations)}
-                patch = {"metadata": {"uid": action.uid, **marks}}
+                metadata = {"labels": dict(action.labels), "annotations": dict(action.annotations)}
+                patch = {"metadata": {"uid": action.uid, **metadata}}
                 await self._patch_node(action.node, patch, AGENT_FIELD_MANAGER)
             case act.DeleteNode():
                 deletion = self.client.delete(NODES, None, action.node, uid=action.uid)
@@ -141,7 +141,7 @@ class ChildWrites:
             PODS, action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
         )
         if await unless_gone(deletion) is not None:
-            self.child.authors.ended(action)
+            self.child.authors.count_ended(action)
         outcome.evicted.add(action.uid)
 
     async def _evict(self, action: act.EvictPod, outcome: Outcome) -> None:
@@ -150,7 +150,7 @@ class ChildWrites:
                 action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
             )
             self.metrics.evicted(EVICTED)
-            self.child.authors.ended(action)
+            self.child.authors.count_ended(action)
             outcome.evicted.add(action.uid)
         except NotFound as error:
             if error.kind_not_served:

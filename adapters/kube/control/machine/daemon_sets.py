@@ -60,7 +60,7 @@ class DaemonSets:
         false = {pod.uid for pod in pods.value if (pod.namespace, pod.controller) in self._missing}
         return Present(tuple(attrs.evolve(it, daemon=False) if it.uid in false else it for it in pods.value))
 
-    async def tried(self, machine: str, seconds: float) -> None:
+    async def wait_for_checks(self, machine: str, seconds: float) -> None:
         """Wait until each check for a machine has had an answer or an error, or the time is up."""
         until = self._clock.monotonic() + seconds
         for _, tried in [self._checks[ref] for ref in self._named.get(machine, ())]:

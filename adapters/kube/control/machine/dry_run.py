@@ -84,11 +84,11 @@ async def _try(client: Operations, namespace: str, create: Create) -> DryRunErro
 
 
 class LaterDryRuns:
-    """Calls `check` for each added key after `turn` has returned, so no reconcile waits for a dry run."""
+    """Calls `check` for each added key after `wait_for_turn` has returned, so no reconcile waits for a dry run."""
 
-    def __init__(self, clock: Clock, turn: Callable[[], Awaitable[None]]) -> None:
+    def __init__(self, clock: Clock, wait_for_turn: Callable[[], Awaitable[None]]) -> None:
         self._queue: WorkQueue[str] = WorkQueue(clock, tenant=namespace_of)
-        self._turn = turn
+        self._wait_for_turn = wait_for_turn
 
     def add(self, key: str) -> None:
         """Ask for a dry run, unless one is under way."""
@@ -103,7 +103,7 @@ class LaterDryRuns:
 
     async def _work(self, check: Callable[[str], Awaitable[None]], spare: int) -> None:
         while (key := await self._queue.get(spare=spare)) is not None:
-            await self._turn()
+            await self._wait_for_turn()
             try:
                 await check(key)
             except LeadershipLost:

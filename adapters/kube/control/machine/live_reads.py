@@ -88,7 +88,7 @@ class LiveReads:
             async with asyncio.timeout(URGENT_TIMEOUT):
                 listed = await client.list(resources.PODS, field_selector=stream.fields)
             # This list ends a reclaim. The other pods are deleted by now, so they do not wait.
-            await child.daemon_sets.tried(obs.machine.metadata.key, seconds=0.5)
+            await child.daemon_sets.wait_for_checks(obs.machine.metadata.key, seconds=0.5)
             return child.daemon_sets.corrected(all_of([stream.read(item, None) for item in listed.each()]))
         names = attached_to(node, (await client.list(resources.VOLUME_ATTACHMENTS)).each())
         volumes = {

@@ -80,7 +80,7 @@ class ManagementWrites:
             origin = decode_metadata(body.get("metadata")).annotations
             if is_deleting(body) or drift(machine.made_of, origin):
                 raise Conflict(
-                    error.asked, status=error.status, reason=error.reason, message=error.message
+                    error.request, status=error.status, reason=error.reason, message=error.message
                 ) from error
         except Conflict as error:
             # A create has no precondition. The server was updating a ResourceQuota, and created nothing.

@@ -38,7 +38,7 @@ class RunningWrites:
         if (write := self._writes.get((child, action))) is None:
             task = asyncio.create_task(_outcome_of(action, send), name=step_of(action)[1])
             write = self._writes[child, action] = _Write(task)
-            task.add_done_callback(lambda _: self._ended(child, action))
+            task.add_done_callback(lambda _: self._forget(child, action))
         write.waiters += 1
         try:
             await asyncio.wait([write.task])
@@ -55,7 +55,7 @@ class RunningWrites:
         """End all writes now."""
         await cancel_and_wait(*(write.task for write in self._writes.values()))
 
-    def _ended(self, child: ChildKey, action: Action) -> None:
+    def _forget(self, child: ChildKey, action: Action) -> None:
         """Forget a write, and log an error that no reconcile waits for."""
         write = self._writes.pop((child, action))
         error = None if write.task.cancelled() else write.task.exception()

@@ -151,7 +151,9 @@ class ProviderController:
             # Now leader: requeue all cached objects.
             self._loop.enqueue(self._known, Urgency.ROUTINE)
             self._queries.start()
-            await self._loop.run(lambda key, **_: self._publish(resource, key), self._look_back)
+            await self._loop.run(
+                lambda key, **_: self._publish(resource, key), self._requeue_after_clock_changes
+            )
         finally:
             await self._watches.close()
             await self._members.close()
@@ -178,7 +180,7 @@ class ProviderController:
         """Start no new reconcile. `run` returns when those in progress have ended."""
         self._loop.stop()
 
-    async def _look_back(self) -> None:
+    async def _requeue_after_clock_changes(self) -> None:
         """Requeue all objects each time the wall clock has been set back."""
         while True:
             await self._rollback.happened()

@@ -13,7 +13,7 @@ from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.finalize import finish
 from fivespot.core.decision.cluster_api.leftovers.orphaned_dependents import remains
 from fivespot.core.decision.cluster_api.leftovers.stuck_deletion import await_deletion
-from fivespot.core.decision.cluster_api.machine_annotations import MARKS_OF_REMOVAL, unpause
+from fivespot.core.decision.cluster_api.machine_annotations import REMOVAL_ANNOTATIONS, unpause
 from fivespot.core.decision.cluster_api.ownership import reference
 from fivespot.core.decision.knowledge import Absent, Unknown, value_of
 from fivespot.core.decision.node.leaving import leaving
@@ -36,7 +36,7 @@ def annotate(capi: CapiMachineView, *keys: str) -> Group | None:
 def without_drain(context: CapiContext, capi: CapiMachineView) -> Group | None:
     """Let Cluster API delete the Machine without draining its Node, and not replace it meanwhile."""
     waits = unmounts_until(context, capi) is not None
-    return annotate(capi, *(key for key in MARKS_OF_REMOVAL if not waits or key != EXCLUDE_VOLUME_DETACH))
+    return annotate(capi, *(key for key in REMOVAL_ANNOTATIONS if not waits or key != EXCLUDE_VOLUME_DETACH))
 
 
 def unmounts_until(context: CapiContext, capi: CapiMachineView) -> datetime | None:
@@ -58,13 +58,13 @@ def with_unmounts_limited(context: CapiContext, plan: Plan) -> Plan:
     capi = value_of(context.capi)
     if capi is None or not capi.metadata.deleting or context.paused_by is not None:
         return plan
-    marks = annotate(capi, EXCLUDE_VOLUME_DETACH)
+    annotating = annotate(capi, EXCLUDE_VOLUME_DETACH)
     undrained = capi.metadata.annotations.get(EXCLUDE_NODE_DRAINING) == FIELD_MANAGER
-    if marks is None or not undrained or isinstance(context.node, Absent):
+    if annotating is None or not undrained or isinstance(context.node, Absent):
         return plan
     if (until := unmounts_until(context, capi)) is not None:
         return attrs.evolve(plan, wakes=(*plan.wakes, until))
-    return plan if marks in plan.groups else attrs.evolve(plan, groups=(marks, *plan.groups))
+    return plan if annotating in plan.groups else attrs.evolve(plan, groups=(annotating, *plan.groups))
 
 
 def delete_machine(
@@ -82,8 +82,8 @@ def delete_machine(
     delete = required(Delete(role=Role.MACHINE, target=reference(capi)))
     text = messages.deleting_machine(capi.metadata.name, why)
     # The stored status does not show a drain that has ended just now.
-    marks = annotate(capi, *MARKS_OF_REMOVAL) if shutdown.drained_at else without_drain(context, capi)
-    plan = leaving(context, shutdown, reason, text, marks, delete, after)
+    annotating = annotate(capi, *REMOVAL_ANNOTATIONS) if shutdown.drained_at else without_drain(context, capi)
+    plan = leaving(context, shutdown, reason, text, annotating, delete, after)
     failure = context.obs.failure
     refused = failure is not None and failure.kind is StepKind.DELETE_MACHINE
     return overdue(context, plan, shutdown.deadline) if refused else plan

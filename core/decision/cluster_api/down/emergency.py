@@ -19,7 +19,7 @@ from fivespot.core.decision.cluster_api.down.common import (
     until_gone,
     without_drain,
 )
-from fivespot.core.decision.cluster_api.machine_annotations import MARKS_OF_REMOVAL
+from fivespot.core.decision.cluster_api.machine_annotations import REMOVAL_ANNOTATIONS
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
 from fivespot.core.decision.node.leaving import leaving
 from fivespot.core.decision.node.stop_work import StopState, stop_step, stop_work
@@ -39,7 +39,7 @@ def urgent(context: CapiContext, shutdown: Shutdown) -> Plan:
         return _reclaim(context, shutdown, record)
     # Cluster API does nothing during a pause, and drains a Machine that was deleted without our annotations.
     # While it waits for volumes, only the end of the pods lets it go on.
-    drains = capi is not None and capi.metadata.deleting and annotate(capi, *MARKS_OF_REMOVAL) is not None
+    drains = capi is not None and capi.metadata.deleting and annotate(capi, *REMOVAL_ANNOTATIONS) is not None
     stop = stop_work(context, node) if node is not None and (context.paused_by or drains) else None
     return _delete(context, shutdown, context.target.why, stop)
 

@@ -9,7 +9,7 @@ from fivespot.core.decision.actions import Action, AnnotateMachine, ClearReclaim
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.leftovers.orphaned_node import Settlement, is_left_behind, settle
-from fivespot.core.decision.cluster_api.machine_annotations import marks_of_removal
+from fivespot.core.decision.cluster_api.machine_annotations import removal_annotations
 from fivespot.core.decision.cluster_api.ownership import adoptions, reference
 from fivespot.core.decision.knowledge import Unknown, gone, value_of
 from fivespot.core.decision.node.agent_setup import withdraw_list
@@ -65,8 +65,8 @@ def leave_machine(context: CapiContext) -> Plan:
     """Undo what a removal has begun, because the ScheduledMachine is deleted and its machine stays."""
     capi, node = value_of(context.capi), value_of(context.node)
     undo: list[Action] = list(uncordon(context, node)) if node is not None else []
-    if capi is not None and (marks := marks_of_removal(context, capi)):
-        undo.insert(0, AnnotateMachine(target=reference(capi), annotations=marks))
+    if capi is not None and (annotations := removal_annotations(context, capi)):
+        undo.insert(0, AnnotateMachine(target=reference(capi), annotations=annotations))
     # A Node that cannot be changed must not keep the finalizer.
     node = node if context.obs.failure is None else None
     # The labels go last: their patch changes the resourceVersion that the uncordon needs.

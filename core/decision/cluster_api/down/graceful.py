@@ -53,11 +53,11 @@ def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachi
         return plan
     if context.paused_by is not None or outlasts_deadlines(context, shutdown):
         return plan
-    marks = without_drain(context, capi)
+    annotating = without_drain(context, capi)
     if context.removal_time >= deadline:
-        return attrs.evolve(plan, groups=groups_of(marks, _pods_left(context, shutdown), *plan.groups))
+        return attrs.evolve(plan, groups=groups_of(annotating, _pods_left(context, shutdown), *plan.groups))
     wake = later(deadline, context.obs.clock_set_by)
-    return attrs.evolve(plan, wakes=(*plan.wakes, wake)) if marks else plan
+    return attrs.evolve(plan, wakes=(*plan.wakes, wake)) if annotating else plan
 
 
 def _pods_left(context: CapiContext, shutdown: Shutdown) -> Group | None:

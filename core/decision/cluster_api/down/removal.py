@@ -100,8 +100,10 @@ def _store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
         # The next step deletes the Machine, which needs these annotations. The cordon keeps the Node empty.
         # If the pods could not be listed, it would only be a second wait for a silent cluster.
         node = None if isinstance(context.obs.pods, Unknown) else value_of(context.node)
-        marks = without_drain(context, context.running)
-        group = best_effort(*(marks.actions if marks else ()), *(cordon(context, node) if node else ()))
+        annotating = without_drain(context, context.running)
+        group = best_effort(
+            *(annotating.actions if annotating else ()), *(cordon(context, node) if node else ())
+        )
     plan = leaving(context, shutdown, "", shared.leaving(why), group, events=_adoption_events(context))
     plan = _with_reclaim(context, plan)
     return attrs.evolve(plan, scheduled=why) if context.target.decider is Decider.RECLAIM else plan

@@ -18,7 +18,7 @@ from fivespot.core.decision.reading import read_machine
 from fivespot.core.decision.reclaim.manual import reclaimed, request_by_hand
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import RECLAIM_RELEASE, group_of
-from fivespot.core.protocol.duties import AGENT_FIELDS
+from fivespot.core.protocol.features import AGENT_FIELDS
 from fivespot.core.tools.simulation.fake_cluster import FakeCluster
 from fivespot.core.tools.simulation.schedules import SimulatedProvider, answering
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb

@@ -39,7 +39,7 @@ def test_older_list_does_not_restore_a_deleted_object() -> None:
     watching = listed()
     watching.expired()
     watching.fed(obj(11))
-    watching.forgotten(A, "u1")
+    watching.remove_gone(A, "u1")
     watching.listed([], "10")
     assert watching.event(WatchEvent("ADDED", obj(11))) is None
     assert watching.objects == {}
@@ -50,7 +50,7 @@ def test_older_list_does_not_restore_an_earlier_object() -> None:
     watching = listed(obj(1, "u1"))
     watching.expired()
     watching.fed(obj(12, "u2"))
-    watching.forgotten(A, "u2")
+    watching.remove_gone(A, "u2")
     assert watching.listed([obj(1, "u1")], "10") == []
     assert watching.objects == {}
 
@@ -59,7 +59,7 @@ def test_older_events_do_not_restore_a_deleted_object() -> None:
     """Others change and delete an object. We create and delete the next one. The watch reports it later."""
     watching = listed(obj(1, "u1"))
     watching.fed(obj(13, "u2"))
-    watching.forgotten(A, "u2")
+    watching.remove_gone(A, "u2")
     for type_, item in (("MODIFIED", obj(11, "u1")), ("DELETED", obj(12, "u1")), ("ADDED", obj(13, "u2"))):
         assert watching.event(WatchEvent(type_, item)) is None
         assert watching.objects == {}

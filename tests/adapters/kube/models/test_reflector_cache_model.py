@@ -155,7 +155,7 @@ class ReflectorCache(RuleBasedStateMachine):
         if word.item is not None:
             change = self.watching.fed(word.item)
         else:
-            change = self.watching.forgotten(key(word.name), word.uid)
+            change = self.watching.remove_gone(key(word.name), word.uid)
         self.took(before, [change] if change is not None else [])
         known = self.words.get(word.name)
         if self.watching.served and (known is None or known.version < word.version):

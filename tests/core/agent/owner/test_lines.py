@@ -17,7 +17,7 @@ from fivespot.core.agent.owner.delivery import Match
 from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.owner.sleep import Sleep
 from fivespot.core.agent.owner.status import LAST_RESORT, status_lines
-from fivespot.core.protocol.duties import UNLOCK
+from fivespot.core.protocol.features import UNLOCK
 from fivespot.core.protocol.pods import ClosedPods
 from fivespot.core.protocol.request import RequestCause
 from tests.core.agent.owner.test_presence import ASKED, CLOSED, NOW

@@ -17,7 +17,7 @@ from fivespot.core.agent.owner.sessions import (
     lock_has_lasted,
     request_reason,
 )
-from fivespot.core.protocol.duties import TRIGGERS
+from fivespot.core.protocol.features import TRIGGERS
 
 OPEN = Session(started=1, type="wayland", role="user")
 LOCKED = attrs.evolve(OPEN, locked=True)

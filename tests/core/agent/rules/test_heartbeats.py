@@ -16,7 +16,7 @@ from fivespot.core.agent.events import (
     ShortageRead,
 )
 from fivespot.core.agent.owner.keeping import CANCELLED
-from fivespot.core.protocol.duties import UNLOCK
+from fivespot.core.protocol.features import UNLOCK
 from fivespot.core.protocol.heartbeat import Heartbeat
 from fivespot.core.protocol.pods import ClosedPods
 from tests.agent.stepped import ROOT

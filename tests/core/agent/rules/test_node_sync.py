@@ -29,7 +29,7 @@ from fivespot.core.agent.owner.presence import Sign
 from fivespot.core.agent.rules.requests import expects_request
 from fivespot.core.agent.rules.triggers import load_limit
 from fivespot.core.agent.view import is_fresh, loan_of, was_requested
-from fivespot.core.protocol.duties import UNLOCK
+from fivespot.core.protocol.features import UNLOCK
 from fivespot.core.protocol.pods import ClosedPods
 from tests.core.agent.owner.test_presence import CLOSED, NOW
 from tests.core.agent.rules.steps import CONFLICT, HOUR, JOINED, LENT, OUTAGE, REFUSED, Steps

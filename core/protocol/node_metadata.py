@@ -32,7 +32,7 @@ def is_closed(taints: Iterable[tuple[str, str]], annotations: Mapping[str, str])
     return LENT_SINCE not in annotations and (CLOSED_TAINT, "NoSchedule") in taints
 
 
-def has_capi_marks(labels: Mapping[str, str], annotations: Mapping[str, str]) -> bool:
+def has_capi_metadata(labels: Mapping[str, str], annotations: Mapping[str, str]) -> bool:
     """Whether Cluster API or k0smotron has marked the Node as a Machine's."""
     return bool(annotations.get(NODE_MACHINE) or labels.get(K0SMOTRON_MACHINE))
 
@@ -41,7 +41,7 @@ def is_managed(labels: Mapping[str, str], annotations: Mapping[str, str], *, clo
     """Whether the Node shows that a machine may act on it. A plain Node needs a claim, and its consent."""
     if closed or LENT_SINCE in annotations or CLAIMED_BY in annotations:
         return CONSENT in labels and annotations.get(CLAIMED_BY, "").startswith(f"{labels[CONSENT]}/")
-    return has_capi_marks(labels, annotations) or is_labelled(labels) or LENT in labels
+    return has_capi_metadata(labels, annotations) or is_labelled(labels) or LENT in labels
 
 
 def node_patch(uid: str, annotations: Mapping[str, str | None], resource_version: str = "") -> dict[str, Any]:

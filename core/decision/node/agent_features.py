@@ -11,7 +11,7 @@ from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.names import AGENT_CONFIG, AWAKE_UNTIL, WAKE_AT, WANTED_UNTIL
 from fivespot.core.protocol import keys
-from fivespot.core.protocol.duties import AWAY_FOR, KEEP_AWAKE, TRIGGERS, WAKE_UP, Duty, Trigger
+from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, TRIGGERS, WAKE_UP, AgentFeature, Trigger
 from fivespot.core.protocol.heartbeat import Heartbeat
 
 _NO_PROGRAMS: Final = list_digest(AgentConfig())
@@ -33,14 +33,14 @@ def announces_stop(node: NodeView) -> bool:
     return beat is not None and beat.host_stops
 
 
-def duties_on(spec: ScheduledMachineSpec, node: NodeView) -> tuple[Duty, ...]:
-    """Return the triggers of the spec, and the duties that the Node asks for."""
+def features_on(spec: ScheduledMachineSpec, node: NodeView) -> tuple[AgentFeature, ...]:
+    """Return the triggers of the spec, and the features that the Node asks for."""
     asked = (
         (AWAY_FOR, WANTED_UNTIL in node.annotations),
         (KEEP_AWAKE, AWAKE_UNTIL in node.labels),
         (WAKE_UP, WAKE_AT in node.annotations),
     )
-    return (*spec.triggers, *(duty for duty, is_on in asked if is_on))
+    return (*spec.triggers, *(feature for feature, is_on in asked if is_on))
 
 
 def has_list(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
@@ -61,8 +61,8 @@ def ignored_triggers(triggers: Iterable[Trigger], node: NodeView) -> tuple[Trigg
 
 def is_overdue(trigger: Trigger, spec: ScheduledMachineSpec, node: NodeView, repeated_for: timedelta) -> bool:
     """Whether an agent that knows a trigger would have confirmed it. In a pause, no edit reaches the Node."""
-    if trigger.mark:
-        return trigger.mark in node.annotations and repeated_for >= _READS_NODE
+    if trigger.annotation:
+        return trigger.annotation in node.annotations and repeated_for >= _READS_NODE
     has_arrived = node.annotations.get(AGENT_CONFIG) == agent_file(spec, comments=False)
     return has_arrived and repeated_for >= _GETS_LIST
 

@@ -14,7 +14,7 @@ _LOGIND: Final = "on the host, run: systemctl status dbus systemd-logind"
 
 
 @attrs.frozen(kw_only=True, cache_hash=True)
-class Duty:
+class AgentFeature:
     """A field of `spec.reclaim` that only the agent can fulfil.
 
     Attributes:
@@ -36,7 +36,7 @@ class Duty:
 
 
 @attrs.frozen(kw_only=True, cache_hash=True)
-class Trigger(Duty):
+class Trigger(AgentFeature):
     """An event that requests the machine back, as a listed program does.
 
     Attributes:
@@ -44,7 +44,7 @@ class Trigger(Duty):
         reason: its name in the reason of a request (`request.py`).
         event: the trigger in a sentence.
         for_owner, for_owner_if_failed: what `5spot-agent status` says. `{gives}` is a form of the verb.
-        mark: the annotation of a plain Node that has the value of its field; empty if that is true or false.
+        annotation: the key under which a plain Node has the value of its field; empty for a boolean field.
     """
 
     key: str
@@ -52,7 +52,7 @@ class Trigger(Duty):
     event: str
     for_owner: str
     for_owner_if_failed: str
-    mark: str = ""
+    annotation: str = ""
 
     @property
     def option(self) -> str:
@@ -75,7 +75,7 @@ UNLOCK: Final = Trigger(
 LOAD: Final = Trigger(
     field="onLoad",
     key="on_load",
-    mark=ON_LOAD,
+    annotation=ON_LOAD,
     word="load",
     reason="owner-load",
     event="a high load of the owner",
@@ -85,17 +85,17 @@ LOAD: Final = Trigger(
     for_owner_if_failed="A high load does not give it back now",
 )
 TRIGGERS: Final = (UNLOCK, LOAD)
-FLAG_TRIGGERS: Final = tuple(it for it in TRIGGERS if not it.mark)
+FLAG_TRIGGERS: Final = tuple(it for it in TRIGGERS if not it.annotation)
 
 # These have no key. The controller asks for them on the Node, so an agent with its own list obeys, too.
-AWAY_FOR: Final = Duty(field="awayFor", word="away-for")
-KEEP_AWAKE: Final = Duty(
+AWAY_FOR: Final = AgentFeature(field="awayFor", word="away-for")
+KEEP_AWAKE: Final = AgentFeature(
     field="keepAwake",
     word="keep-awake",
     failure="gets no sleep lock from logind",
     remedy=f"the agent of deploy/node-agent-pod is not root, so use deploy/node-agent; else, {_LOGIND}",
 )
-WAKE_UP: Final = Duty(
+WAKE_UP: Final = AgentFeature(
     field="wakeUp",
     word="wake-up",
     failure="gets no timer from systemd",
