@@ -53,7 +53,8 @@ class Telemetry:
     def use_detector(self, name: str, reason: str) -> None:
         """Set the detector in use, and the reason for it."""
         if (name, reason) != (self.detector, self.reason):
-            self.detector, self.reason = name, reason
+            self.detector = name
+            self.reason = reason
             self.log("info", f"detector {name}: {reason}")
 
     def readiness(self) -> tuple[int, str]:

@@ -219,7 +219,8 @@ def merged_messages(outcomes: Sequence[MachineResult]) -> Iterator[str]:
 
 def _sentence(machines: Sequence[str], told: str) -> str:
     """Return a sentence about machines of one namespace."""
-    namespace, names = machines[0].partition("/")[0], [f"sm/{key.partition('/')[2]}" for key in machines]
+    namespace = machines[0].partition("/")[0]
+    names = [f"sm/{key.partition('/')[2]}" for key in machines]
     who = f"each of {name_ranges(names, len(names))}" if len(names) > 1 else names[0]
     return f"{who} in namespace {namespace} {told}"
 

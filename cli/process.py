@@ -155,7 +155,8 @@ async def _restarting(once: Callable[[], Awaitable[None]], stop: asyncio.Event) 
         try:
             await once()
         except* FivespotError as group:
-            kind, message = type(_first(group)), str(_first(group))
+            kind = type(_first(group))
+            message = str(_first(group))
             # Later, retry every error: an API server that is starting refuses permissions, and lacks CRDs.
             if not last_error and kind not in (LeadershipLost, Throttled, Unavailable):
                 raise

@@ -37,7 +37,8 @@ async def _warnings(gateway: Gateway, allowed: AllowedGroups, machines: Collecti
             # A user who may not list the machines can still find out that their CRD is missing.
             await gateway.resolve(MACHINES.group, MACHINES.kind, MACHINES.version)
             fleet = await read_machines(gateway, Selection(all_namespaces=True), allowed)
-            machines, nodes = [machine.view for machine in fleet.machines], {}
+            machines = [machine.view for machine in fleet.machines]
+            nodes = {}
             if any(machine.intent.in_own_cluster for machine in machines):
                 listed = await gateway.list(NODES, label_selector=CONSENT)
                 nodes = {node.name: node for node in map(read_node, listed.each())}

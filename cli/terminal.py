@@ -51,7 +51,8 @@ def fold_lines(stream: Any, output: str = "text") -> None:
     def layout(text: str) -> str:
         from fivespot.core.folding import folded, folded_comments  # noqa: PLC0415 - not for --help
 
-        fold, width = folded_comments if output == "yaml" else folded, terminal_width(stream)
+        fold = folded_comments if output == "yaml" else folded
+        width = terminal_width(stream)
         text = fold(text, width) if width else text
         if has_colour and text.startswith(WARNING):
             return click.style(WARNING, fg="yellow", bold=True) + text.removeprefix(WARNING)
@@ -143,6 +144,7 @@ def _spin(doing: str, after_seconds: float, done: threading.Event) -> None:
     from rich.spinner import Spinner  # noqa: PLC0415
     from rich.text import Text  # noqa: PLC0415
 
-    spinner, to = Spinner("dots", Text(doing)), console(stderr=True)
+    spinner = Spinner("dots", Text(doing))
+    to = console(stderr=True)
     with Live(spinner, console=to, transient=True, redirect_stdout=False, redirect_stderr=False):
         done.wait()

@@ -33,7 +33,8 @@ def shown(value: object) -> str:
 
 def is_large(value: object) -> bool:
     """Whether `value` has too many nested values for a repr. YAML aliases can repeat a list exponentially."""
-    waiting, seen = [value], 0
+    waiting = [value]
+    seen = 0
     while waiting and seen <= _LARGE:
         node = waiting.pop()
         seen += 1

@@ -37,13 +37,19 @@ def rows_of(line: str, width: int) -> list[FoldedRow]:
     # Further rows begin below the last column of a table. If that is too narrow, the cell begins a row.
     is_wide = 0 < column <= width // 2
     indent = column if is_wide else min(len(line) - len(line.lstrip()) + _DEEPER, width // 2)
-    rows, before, start, end, in_command = list[FoldedRow](), "", 0, 0, False
+    rows = list[FoldedRow]()
+    before = ""
+    start = 0
+    end = 0
+    in_command = False
     for first, last, continues in _words(line, width - indent):
         mark = len(_CONTINUED) * continues
         if end > start and (len(before) + last - start + mark > width or (first == column and not is_wide)):
             rows.append(FoldedRow(before, start, end, _CONTINUED * in_command))
-            before, start = " " * max(0, min(indent, width - (last - first) - mark)), first
-        end, in_command = last, continues
+            before = " " * max(0, min(indent, width - (last - first) - mark))
+            start = first
+        end = last
+        in_command = continues
     return [*rows, FoldedRow(before, start, end)]
 
 

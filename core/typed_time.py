@@ -89,7 +89,8 @@ class TypedTime:
         return self._resolve(now, now, ())
 
     def _resolve(self, now: datetime, after: datetime, zones: Collection[str]) -> datetime:
-        now, after = require_aware(now), require_aware(after)
+        now = require_aware(now)
+        after = require_aware(after)
         try:
             if self.span is not None:
                 return now if self.text.lower() == "now" else after + self.span

@@ -128,7 +128,8 @@ def _is_typo(typed: str, known: str) -> bool:
     at = next((at for at, pair in enumerate(zip(typed, meant, strict=False)) if pair[0] != pair[1]), None)
     if at is None:
         return abs(len(typed) - len(meant)) <= 1
-    one, other = typed[at:], meant[at:]
+    one = typed[at:]
+    other = meant[at:]
     replaced = one[1:] == other[1:] and len(city) > _SHORT_CITY
     return replaced or other in (one[1:], one[1::-1] + one[2:]) or one == other[1:]
 

@@ -72,7 +72,8 @@ def _finalizer(options: Object) -> str:
 def settle(world: ApiWorld) -> None:
     """Remove the namespaces and definitions in deletion that have no objects or other finalizers left."""
     for label, key in list(world.ending):
-        item, crd = world.store.get(label, key), label == CRD.label
+        item = world.store.get(label, key)
+        crd = label == CRD.label
         finalizers = [] if item is None else item["metadata"].get("finalizers") or []
         if set(finalizers) - {CLEANUP} or any(
             _belongs(target, key[1], crd=crd) for target in world.targets()
@@ -112,7 +113,8 @@ def _grace(target: ApiTarget, item: Object, info: int | None) -> int:
     """Return the grace period in seconds; 0 for everything but pods."""
     if target.kind is not POD:
         return 0
-    spec, metadata = item["spec"], item["metadata"]
+    spec = item["spec"]
+    metadata = item["metadata"]
     if info is None:
         info = metadata.get("deletionGracePeriodSeconds", spec.get("terminationGracePeriodSeconds", 30))
     ended = item["status"].get("phase") in ("Succeeded", "Failed")
@@ -122,12 +124,14 @@ def _grace(target: ApiTarget, item: Object, info: int | None) -> int:
 def _preconditions(target: ApiTarget, item: Object, wanted: Object) -> None:
     if unknown := set(wanted) - {"uid", "resourceVersion"}:
         raise NotUnderstood(f"preconditions on {unknown}")
-    kind, metadata = target.kind, item["metadata"]
+    kind = target.kind
+    metadata = item["metadata"]
     for field, shown, happened in (
         ("uid", "UID", "deleted and then recreated"),
         ("resourceVersion", "ResourceVersion", "modified"),
     ):
-        info, stored = wanted.get(field), metadata[field]
+        info = wanted.get(field)
+        stored = metadata[field]
         if not info or info == stored:
             continue
         if kind in (NAMESPACE, CRD):

@@ -15,7 +15,8 @@ _TWO = "This pod has more than one PodDisruptionBudget, which the eviction subre
 
 def evict(world: ApiWorld, target: ApiTarget, body: Object) -> Object:
     """POST to a pod's eviction."""
-    version, kind = body.get("apiVersion") or "policy/v1", body.get("kind") or "Eviction"
+    version = body.get("apiVersion") or "policy/v1"
+    kind = body.get("kind") or "Eviction"
     if (version, kind) != ("policy/v1", "Eviction"):
         raise bad_request(f'{kind} in version "{version}" cannot be handled as a Eviction')
     if unknown := set(body) - {"apiVersion", "kind", "metadata", "deleteOptions"}:
@@ -65,12 +66,14 @@ def _harmless(pod: Object, budget: Object) -> bool:
 
 def _take(world: ApiWorld, target: ApiTarget, key: Key, budget: Object) -> None:
     """Use up one allowed disruption of the budget, or refuse the eviction."""
-    status, name = budget["status"], key[1]
+    status = budget["status"]
+    name = key[1]
     if status.get("observedGeneration", 0) < budget["metadata"]["generation"]:
         raise budget_refused(f"The disruption budget {name} is still being processed by the server.", 10)
     allowed = status.get("disruptionsAllowed", 0)
     if allowed <= 0:
-        wanted, there = status.get("desiredHealthy", 0), status.get("currentHealthy", 0)
+        wanted = status.get("desiredHealthy", 0)
+        there = status.get("currentHealthy", 0)
         if there <= wanted:
             raise budget_refused(
                 f"The disruption budget {name} needs {wanted} healthy pods and has {there} currently"

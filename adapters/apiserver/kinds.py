@@ -240,7 +240,8 @@ class Kinds:
 
 def kind_of(crd: Object) -> ApiKind:
     """Return the kind of a definition. Raise NotUnderstood if it uses a feature that the server lacks."""
-    spec, names = crd["spec"], crd["spec"]["names"]
+    spec = crd["spec"]
+    names = crd["spec"]["names"]
     if (strategy := (spec.get("conversion") or {}).get("strategy", "None")) != "None":
         raise NotUnderstood(f"conversion by {strategy}")
     for version in spec["versions"]:

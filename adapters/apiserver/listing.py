@@ -15,18 +15,22 @@ def page(world: ApiWorld, target: ApiTarget, query: Mapping[str, str]) -> Object
     """Return one page of a list, or the whole list if the query has no limit."""
     if query.get("resourceVersion", "0") != "0":
         raise NotUnderstood("a list at a version")
-    kind, store = target.kind, world.store
+    kind = target.kind
+    store = world.store
     wanted = selector(kind, query.get("labelSelector", ""), query.get("fieldSelector", ""))
     try:
         limit = int(query.get("limit", "0"))
     except ValueError as error:
         raise bad_request(f'strconv.ParseInt: parsing "{query["limit"]}": invalid syntax') from error
-    items, revision, start = store.items(kind.label), store.revision, None
+    items = store.items(kind.label)
+    revision = store.revision
+    start = None
     if token := query.get("continue"):
         start, version = _read(token)
         if version > 0:
             try:
-                items, revision = store.page(kind.label, version), version
+                items = store.page(kind.label, version)
+                revision = version
             except KeyError as error:
                 raise list_expired(_write(start, -1)) from error
     here = [

@@ -11,13 +11,15 @@ RECORDED = ("scheduledmachines", "nodes")
 
 def with_manager(old: Object, new: Object, manager: str, time: str) -> Object:
     """Return `new` with the managedFields after a write that has replaced `old`."""
-    before, after = _fields(old), _fields(new)
+    before = _fields(old)
+    after = _fields(new)
     changed = {path for path, value in after.items() if before.get(path) != value}
     found = {entry["manager"]: entry for entry in old["metadata"].get("managedFields") or []}
     owned = {name: _paths(entry["fieldsV1"]) & after.keys() - changed for name, entry in found.items()}
     times = {name: entry["time"] for name, entry in found.items()}
     if changed:
-        owned[manager], times[manager] = owned.get(manager, set()) | changed, time
+        owned[manager] = owned.get(manager, set()) | changed
+        times[manager] = time
     same = {"operation": "Update", "apiVersion": new["apiVersion"], "fieldsType": "FieldsV1"}
     entries = [
         {"manager": name, "time": times[name], **same, "fieldsV1": _tree(paths)}
@@ -29,7 +31,8 @@ def with_manager(old: Object, new: Object, manager: str, time: str) -> Object:
 
 
 def _fields(item: Object) -> dict[tuple[str, ...], object]:
-    annotations, spec = item["metadata"].get("annotations") or {}, item.get("spec") or {}
+    annotations = item["metadata"].get("annotations") or {}
+    spec = item.get("spec") or {}
     return {
         **{("f:metadata", "f:annotations", f"f:{key}"): value for key, value in annotations.items()},
         **{("f:spec", f"f:{key}"): value for key, value in spec.items()},

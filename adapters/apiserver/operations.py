@@ -179,7 +179,8 @@ def _known(target: ApiTarget, content: Content, body: Object) -> Object:
     if content.query.get("fieldValidation") != "Strict":
         return body
     if fields := schemas.unknown(target.kind, target.version, body):
-        kind, said = target.kind.kind, ", ".join(f'unknown field "{field}"' for field in fields)
+        kind = target.kind.kind
+        said = ", ".join(f'unknown field "{field}"' for field in fields)
         raise bad_request(
             f'{kind} in version "{target.version}" cannot be handled as a {kind}: '
             f"strict decoding error: {said}"

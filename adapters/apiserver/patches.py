@@ -27,7 +27,8 @@ def operated(document: Any, operations: Any) -> Any:
 
 
 def _operate(document: Any, operation: Mapping[str, Any]) -> Any:
-    kind, path = operation["op"], _pointer(operation["path"])
+    kind = operation["op"]
+    path = _pointer(operation["path"])
     match kind:
         case "test":
             if _there(document, path) != operation.get("value"):
@@ -88,7 +89,8 @@ def _remove(document: Any, path: list[str]) -> None:
 
 
 def _add(document: Any, path: list[str], value: Any) -> None:
-    container, key = _get(document, path[:-1]), path[-1]
+    container = _get(document, path[:-1])
+    key = path[-1]
     if isinstance(container, list):
         place = len(container) if key == "-" else _index(key, end=len(container) + 1)
         container.insert(place, value)

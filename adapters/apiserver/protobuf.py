@@ -12,8 +12,12 @@ from fivespot.adapters.apiserver.errors import NotUnderstood, Object, bad_reques
 
 MEDIA_TYPE: Final = "application/vnd.kubernetes.protobuf"
 _MAGIC: Final = b"k8s\x00"
-_VARINT, _FIXED64, _BYTES, _FIXED32 = 0, 1, 2, 5
-_TYPE_META, _RAW = 1, 2
+_VARINT = 0
+_FIXED64 = 1
+_BYTES = 2
+_FIXED32 = 5
+_TYPE_META = 1
+_RAW = 2
 
 _METADATA: Final[Mapping[int, tuple[str, str]]] = {
     1: ("name", "text"),
@@ -75,7 +79,8 @@ def _entries(data: bytes) -> Iterator[tuple[int, Any]]:
     place = 0
     while place < len(data):
         tag, place = _varint(data, place)
-        number, wire = tag >> 3, tag & 7
+        number = tag >> 3
+        wire = tag & 7
         if wire == _BYTES:
             length, place = _varint(data, place)
             yield number, data[place : place + length]

@@ -76,7 +76,8 @@ def asked(method: str, raw_path: str, query: Mapping[str, str]) -> RequestInfo:
     namespace = ""
     match rest:
         case ["namespaces", home, plural, *more] if plural not in ("status", "finalize"):
-            namespace, rest = home, [plural, *more]
+            namespace = home
+            rest = [plural, *more]
     plural, name, subresource, *more = *rest, *([""] * (3 - len(rest)))
     if more:
         raise NotUnderstood(raw_path)

@@ -57,7 +57,8 @@ def _unknown(schema: Object, value: Any, at: str) -> Iterator[str]:
             yield from _unknown(schema.get("items") or {}, item, f"{at}[{place}]")
     if not isinstance(value, dict):
         return
-    known, more = schema.get("properties") or {}, schema.get("additionalProperties")
+    known = schema.get("properties") or {}
+    more = schema.get("additionalProperties")
     embedded = _SYSTEM if schema.get("x-kubernetes-embedded-resource") else ()
     if schema.get("x-kubernetes-preserve-unknown-fields") or more is True:
         return
@@ -100,7 +101,8 @@ def _shaped(schema: Object, value: Any) -> Any:
         return [_shaped(items, item) for item in value]
     if not isinstance(value, dict):
         return value
-    known, more = schema.get("properties") or {}, schema.get("additionalProperties")
+    known = schema.get("properties") or {}
+    more = schema.get("additionalProperties")
     embedded = _SYSTEM if schema.get("x-kubernetes-embedded-resource") else ()
     kept = schema.get("x-kubernetes-preserve-unknown-fields") or more is True
     result = {}
@@ -142,7 +144,8 @@ def _wrong(schema: Object, value: Any, at: str) -> Iterator[Cause]:
         for place, item in enumerate(value):
             yield from _wrong(schema.get("items") or {}, item, f"{at}[{place}]")
     elif isinstance(value, dict):
-        properties, more = schema.get("properties") or {}, schema.get("additionalProperties")
+        properties = schema.get("properties") or {}
+        more = schema.get("additionalProperties")
         for name in schema.get("required") or ():
             if name not in value:
                 yield "FieldValueRequired", f"{at}.{name}".lstrip("."), "Required value"

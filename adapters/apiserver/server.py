@@ -79,7 +79,9 @@ class ApiServer(RequestHandler):
         if self._listener is None:
             return
         self._web.stopped = True
-        web_server, listener, self._listener = self._web, self._listener, None
+        web_server = self._web
+        listener = self._listener
+        self._listener = None
         for connection in list(web_server.connections):
             reset(connection.transport)
         # asyncio leaks a connection that it has accepted, but not set up before the listener closes.

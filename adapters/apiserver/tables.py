@@ -12,7 +12,10 @@ from fivespot.adapters.apiserver.world import ApiTarget
 
 Cell: TypeAlias = Callable[[Object, datetime], Any]
 """Returns the text, number or truth value of a cell, for an object and the current time."""
-_MINUTE, _HOUR, _DAY, _YEAR = 60, 3600, 86_400, 365 * 86_400
+_MINUTE = 60
+_HOUR = 3600
+_DAY = 86_400
+_YEAR = 365 * 86_400
 _STEP = re.compile(r"""\.?((?:\\.|[^.\[\]\\])+)|\[(\d+)\]|\[\?\(@\.([\w.]+)\s*==\s*["']([^"']*)["']\)\]""")
 
 
@@ -131,7 +134,8 @@ def _columns(kind: ApiKind, version: str) -> tuple[Column, ...]:
 
 
 def _custom(column: Mapping[str, Any]) -> Column:
-    path, kind = column["jsonPath"], column["type"]
+    path = column["jsonPath"]
+    kind = column["type"]
 
     def cell(item: Object, now: datetime) -> Any:
         value = found_at(item, path)

@@ -17,7 +17,9 @@ _MODIFIED = "the object has been modified; please apply your changes to the late
 
 def change(world: ApiWorld, target: ApiTarget, old: Object, item: Object) -> Object:
     """Replace an object's state, and return what is stored. An equal state changes nothing."""
-    kind, was, given = target.kind, old["metadata"], item["metadata"]
+    kind = target.kind
+    was = old["metadata"]
+    given = item["metadata"]
     version = given.get("resourceVersion") or ""
     if not version and not kind.unconditional:
         cause = validation.wrong("metadata.resourceVersion", 0, "must be specified for an update")
@@ -47,7 +49,8 @@ def change(world: ApiWorld, target: ApiTarget, old: Object, item: Object) -> Obj
 
 def _prepared(target: ApiTarget, old: Object, item: Object) -> Object:
     """Return the new state with its generation. Fields that this path may not write keep their old values."""
-    kind, was = target.kind, old["metadata"]
+    kind = target.kind
+    was = old["metadata"]
     if target.subresource == "status" and kind.custom:
         new = {key: value for key, value in old.items() if key != "status"}
         new |= {"status": item["status"]} if "status" in item else {}
@@ -69,7 +72,8 @@ def _prepared(target: ApiTarget, old: Object, item: Object) -> Object:
 
 
 def _check_change(world: ApiWorld, target: ApiTarget, old: Object, new: Object, given: Object) -> None:
-    was, metadata = old["metadata"], new["metadata"]
+    was = old["metadata"]
+    metadata = new["metadata"]
     fixed = ("uid", *(() if was.get("deletionTimestamp") else ("deletionTimestamp",)))
     # A status write to a custom kind ignores the rest of the body, so other metadata is no error.
     causes = [

@@ -12,7 +12,8 @@ _SUBDOMAIN = re.compile(r"[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-
 _VALUE = re.compile(r"([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?")
 _QUALIFIED = re.compile(rf"({_SUBDOMAIN.pattern}/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?")
 _INSTANT = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}(Z|[+-]\d\d:\d\d)")
-_LONGEST_NAME, _LONGEST_NOTE = 253, 1024
+_LONGEST_NAME = 253
+_LONGEST_NOTE = 1024
 _DATA_KEY = re.compile(r"[-._a-zA-Z0-9]{1,253}")
 
 EMPTY_NODE_INFO = dict.fromkeys(
@@ -83,7 +84,8 @@ def decodes(kind: ApiKind, item: Object) -> None:
         if isinstance(item.get("data"), list):
             raise _undecodable(kind, f"json: cannot unmarshal array into Go struct field {kind.kind}.data")
         _only_text(kind, f"{kind.kind}.data", item.get("data"))
-    spec, series = item.get("spec") or {}, item.get("series") or {}
+    spec = item.get("spec") or {}
+    series = item.get("series") or {}
     instants = {
         "leases": (spec.get("acquireTime"), spec.get("renewTime")),
         "events": (item.get("eventTime"), series.get("lastObservedTime")),
@@ -114,7 +116,8 @@ def _undecodable(kind: ApiKind, why: str) -> Refused:
 
 def completed(kind: ApiKind, item: Object) -> Object:
     """Return a new object with the fields that the server adds."""
-    metadata, spec = item["metadata"], item.get("spec") or {}
+    metadata = item["metadata"]
+    spec = item.get("spec") or {}
     if kind is NAMESPACE:
         labels = {**(metadata.get("labels") or {}), "kubernetes.io/metadata.name": metadata["name"]}
         metadata = {**metadata, "labels": labels}

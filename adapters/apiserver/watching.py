@@ -68,7 +68,8 @@ class Stream:
         packed = {"Content-Encoding": "gzip"} if self._packed else {}
         response = web.StreamResponse(headers={"Content-Type": "application/json", **packed})
         response.enable_chunked_encoding()
-        self._request, self._response = request, response
+        self._request = request
+        self._response = response
         loop = asyncio.get_running_loop()
         # Listen before the first await, so that no change is missed.
         quiet = self._world.store.listen(self._heard)
@@ -93,7 +94,8 @@ class Stream:
         """Do nothing before the first frame. The tests override this to inject faults."""
 
     def _first_frames(self) -> list[bytes]:
-        store, label = self._world.store, self.target.kind.label
+        store = self._world.store
+        label = self.target.kind.label
         if self._since:
             try:
                 changes = store.since(label, self._since)

@@ -77,7 +77,8 @@ def typed(target: ApiTarget, body: Object) -> Object:
     kind = target.kind
     if kind.custom and (lacking := [name for name in ("kind", "apiVersion") if not body.get(name)]):
         raise unrecognized(kind.kind, f"Object '{lacking[0].capitalize()}' is missing")
-    version, name = body.get("apiVersion") or target.api_version, body.get("kind") or kind.kind
+    version = body.get("apiVersion") or target.api_version
+    name = body.get("kind") or kind.kind
     if not kind.custom and (version, name) != (target.api_version, kind.kind):
         raise bad_request(
             f'{name} in version "{version.rpartition("/")[2]}" cannot be handled as a {kind.kind}'

@@ -74,7 +74,8 @@ def _widest(package: Any, name: str, first: date, last: date, beside: timedelta)
 
 def _intervals(row: Any) -> list[Interval]:
     """Return one interval for a session, or two if it has a break. pandas writes NaT if there is no break."""
-    opens, closes = _instant(row.open), _instant(row.close)
+    opens = _instant(row.open)
+    closes = _instant(row.close)
     if row.break_start != row.break_start:  # NaT alone is not equal to itself
         return [(opens, closes)]
     return [(opens, _instant(row.break_start)), (_instant(row.break_end), closes)]

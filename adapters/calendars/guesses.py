@@ -62,7 +62,8 @@ def _refuse_two_zones(calendars: Sequence[Any]) -> None:
     described: dict[str, bytes] = {}
     for calendar in calendars:
         for zone in calendar.walk("VTIMEZONE"):
-            name, text = str(zone.get("TZID")), zone.to_ical()
+            name = str(zone.get("TZID"))
+            text = zone.to_ical()
             # For a name of IANA, the packages ignore the definition.
             if name in used and name not in zones.names() and described.setdefault(name, text) != text:
                 raise ValueError(
@@ -105,7 +106,8 @@ def _length(event: Any) -> Iterator[str]:
 
     Only one of them may be there. DTEND is a date or a time as DTSTART is, and not before it.
     """
-    start, lasts = event["DTSTART"].dt, timedelta()
+    start = event["DTSTART"].dt
+    lasts = timedelta()
     timed = isinstance(start, datetime)
     # Thunderbird adds DURATION:PT0S to the DTEND of a moved occurrence.
     if "DURATION" in event and (event["DURATION"].dt or "DTEND" not in event):

@@ -105,7 +105,8 @@ def event_file(
         ) from error
     # One day more on either side, for zones that are a day apart, and another for what is counted from there.
     beside = (2 + bool(margins)) * _DAY
-    begin, end = first - beside, last + _DAY + beside
+    begin = first - beside
+    end = last + _DAY + beside
     try:
         with path.open("rb") as file:
             body = file.read(MAX_BYTES + 1)
@@ -120,7 +121,8 @@ def event_file(
             calendars = icalendar.Calendar.from_ical(source.text.encode(), multiple=True)
         refuse_too_many(calendars, ("STANDARD", "DAYLIGHT"), begin, end)
         refuse_guesses(calendars)
-        home, dated = common_home(calendars), any(map(has_dates, calendars))
+        home = common_home(calendars)
+        dated = any(map(has_dates, calendars))
         floating = [calendar for calendar in calendars if has_floating_times(calendar)]
         zone = zone or zones.zone(home if home and (dated or floating) else zones.DEFAULT)
         for calendar in calendars:

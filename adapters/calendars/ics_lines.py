@@ -57,7 +57,8 @@ def prepared(body: bytes, begin: date, end: date) -> Prepared:
     wanted = {_identity(place, found) for place, found in events if _may_touch(found, begin, end)}
     moved = {found.get("UID") for _, found in events if "RANGE" in found}
     uses_zones = any(";TZID=" in line.upper() for line in lines if line.startswith(_TIMES))
-    labels, first_places = {}, dict[tuple[str, ...], str]()
+    labels = {}
+    first_places = dict[tuple[str, ...], str]()
     for place, found in events:
         # Exact copies of an event share one place, so that none of them is reported as left out.
         first = first_places.setdefault(tuple(lines[place]), str(place.start))
@@ -79,7 +80,9 @@ def _tidy(line: str) -> str:
     line = line.strip("\ufeff\x1a\0 \t")
     if (match := _LINE.match(line)) is None:
         return line
-    name, parameters, value = match[1].upper(), match[2], match[3]
+    name = match[1].upper()
+    parameters = match[2]
+    value = match[3]
     if name in ("BEGIN", "END"):
         value = value.upper()
     elif name in (*_TIMES, "RRULE", "EXRULE"):
@@ -90,7 +93,8 @@ def _tidy(line: str) -> str:
             return ""
         if _DATES.fullmatch(value):
             # With a zone, the parser would make an instant of a day.
-            parameters, value = f"{_ZONE_OR_TYPE.sub('', parameters)};VALUE=DATE", value.replace("Z", "")
+            parameters = f"{_ZONE_OR_TYPE.sub('', parameters)};VALUE=DATE"
+            value = value.replace("Z", "")
     return f"{name}{parameters}:{value}"
 
 
@@ -150,7 +154,8 @@ def _last_start(rule: str, first: int) -> float:
     parts = dict(part.partition("=")[::2] for part in rule.split(";"))
     if until := _days(parts.get("UNTIL", "")):
         return until[0]
-    count, interval = parts.get("COUNT", ""), parts.get("INTERVAL", "1")
+    count = parts.get("COUNT", "")
+    interval = parts.get("INTERVAL", "1")
     frequency = parts.get("FREQ", "")
     # Other filters, or a day that not every month has, make gaps of many years possible.
     sparse = parts.keys() - {"FREQ", "COUNT", "INTERVAL", "WKST", "BYDAY"} or (

@@ -59,7 +59,8 @@ def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
 
     if rule.get("INTERVAL", [1])[0] < 1:
         raise ValueError("write an INTERVAL of at least 1")
-    frequency, filters = rule["FREQ"][0], {name for name in rule if name.startswith("BY")}
+    frequency = rule["FREQ"][0]
+    filters = {name for name in rule if name.startswith("BY")}
     if frequency in _WITHIN_A_DAY and filters & (filters if frequency == "SECONDLY" else _RARE_DAYS):
         raise ValueError(f"{', '.join(sorted(filters))} is not supported with it; use FREQ=DAILY with BYHOUR")
     endless = ";".join(p for p in rule.to_ical().decode().split(";") if not p.startswith(("UNTIL", "COUNT")))

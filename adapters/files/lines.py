@@ -32,5 +32,6 @@ def row_of(layout: Layout, field: str) -> int:
         if not found:
             break
         name, below, layout = max(found, key=lambda it: len(it[0]))  # Keys may contain dots.
-        row, field = row + below, field[len(name) :].removeprefix(".")
+        row = row + below
+        field = field[len(name) :].removeprefix(".")
     return row

@@ -25,7 +25,8 @@ def open_script(path: str) -> Iterator[Any]:
     def refused(line: int, error: InvalidSpec) -> FivespotError:
         return FivespotError(str(problem(text.file, line, error.value, error.remedy, error.field)))
 
-    script, source = None, None
+    script = None
+    source = None
     for document in read_text(text.content):
         if isinstance(document, Unreadable):
             raise refused(document.line, document)

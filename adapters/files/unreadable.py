@@ -37,7 +37,8 @@ def require_visible(text: bytes, line: int) -> None:
 
 def not_yaml(error: yaml.MarkedYAMLError, text: bytes, line: int) -> Unreadable:
     """Return PyYAML's error with the line where the author has to look, and what to do there."""
-    context, problem = error.context or "", error.problem or ""
+    context = error.context or ""
+    problem = error.problem or ""
     opened = error.context_mark.line if error.context_mark is not None else 0
     unclosed_quote = "quoted scalar" in context and "end of stream" in problem
     at = error.problem_mark.line if error.problem_mark is not None else opened
@@ -46,13 +47,15 @@ def not_yaml(error: yaml.MarkedYAMLError, text: bytes, line: int) -> Unreadable:
     top, excerpt = _up_to(text, at)
     # A missing bracket is noticed at the end of the text, behind empty lines.
     before = excerpt.rstrip()
-    row, written = before.count("\n"), before.rpartition("\n")[2].strip(" ")
+    row = before.count("\n")
+    written = before.rpartition("\n")[2].strip(" ")
     if "{{" in written:
         remedy = "this is a template; render it first, for example with helm template"
     elif written.startswith("\t"):
         remedy = "indent with spaces; YAML does not allow tabs there"
     elif space := re.search("(?m)(?:^ *-?|:)\xa0", before):
-        row, written = before.count("\n", 0, space.start()), space[0]
+        row = before.count("\n", 0, space.start())
+        written = space[0]
         remedy = "replace this no-break space with a plain space"
     elif unclosed_quote:
         remedy = "close the quote that opens here"

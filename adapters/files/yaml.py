@@ -64,7 +64,8 @@ class Source:
             self.json_text = b""
             with suppress(Unreadable):  # JSON that is not YAML, for example with escaped surrogate pairs
                 _, found = _Document(text, self.line, _File()).read()
-                self.line, self.layout = found.line, found.layout
+                self.line = found.line
+                self.layout = found.layout
         return self.line + row_of(self.layout, field)
 
 
@@ -84,7 +85,8 @@ class _File:
 
 def read_text(text: bytes) -> Iterator[tuple[Any, Source] | Unreadable]:
     """Return the value of each document in a text from `as_utf8`, or why it is refused. Skip empty ones."""
-    line, file = 1, _File()
+    line = 1
+    file = _File()
     cuts = sorted(
         text.index(b"\n", at.start()) + 1 for one in _BETWEEN_DOCUMENTS for at in one.finditer(text)
     )
@@ -173,7 +175,9 @@ class _Document:
 
     def __init__(self, text: bytes, line: int, file: _File) -> None:
         require_visible(text, line)
-        self._text, self._line, self._file = text, line, file
+        self._text = text
+        self._line = line
+        self._file = file
         self._next: Callable[[], Any] = Loader(text).get_event
         self._path: list[str | int] = []
         self._values_left = MAX_VALUES
@@ -196,7 +200,8 @@ class _Document:
 
     def _value(self, event: Any, row: int) -> tuple[Any, Layout]:
         """Return the value that begins with an event, and its layout relative to `row`."""
-        kind, anchor = event.__class__, event.anchor
+        kind = event.__class__
+        anchor = event.anchor
         if kind is AliasEvent:
             if anchor not in self._anchors:
                 raise self._malformed(event, "found undefined alias")

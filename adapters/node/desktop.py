@@ -25,7 +25,8 @@ _GSETTINGS_TIMEOUT: Final = 10.0
 
 def desktop_programs(procfs: Procfs, uids: Collection[int]) -> tuple[set[str], dict[int, IdleTimes | None]]:
     """Return the kernel's names of the processes of these users, and the idle times of those with a GNOME."""
-    names, gnome = set(), {}
+    names = set()
+    gnome = {}
     for pid in procfs.pids():
         folder = Path(procfs.root, str(pid))
         with suppress(OSError):

@@ -23,7 +23,8 @@ def details_of(pid: int, proc_root: str) -> Details | None:
         return None
     import psutil  # noqa: PLC0415 - only `match` and `check` need it
 
-    before, psutil.PROCFS_PATH = psutil.PROCFS_PATH, proc_root
+    before = psutil.PROCFS_PATH
+    psutil.PROCFS_PATH = proc_root
     try:
         process = psutil.Process(pid)
         return Details(process.username(), datetime.fromtimestamp(int(process.create_time()), UTC))

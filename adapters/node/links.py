@@ -14,7 +14,9 @@ def real_path(path: bytes, root: bytes, visit: Callable[[bytes], object] = lambd
     `os.path.realpath` would follow an absolute link out of `root`.
     `visit` gets each file and folder on the way.
     """
-    real, remaining, links = b"", path.split(b"/"), 0
+    real = b""
+    remaining = path.split(b"/")
+    links = 0
     while remaining and links <= _MAX_LINKS:
         name = remaining.pop(0)
         if name == b"..":
@@ -27,5 +29,6 @@ def real_path(path: bytes, root: bytes, visit: Callable[[bytes], object] = lambd
                 real += b"/" + name
             else:
                 real = b"" if target.startswith(b"/") else real
-                remaining, links = target.split(b"/") + remaining, links + 1
+                remaining = target.split(b"/") + remaining
+                links = links + 1
     return None if remaining else real

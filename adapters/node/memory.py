@@ -48,7 +48,9 @@ class MemoryLimits:
     ) -> None:
         self._groups = MemoryGroups(mount)
         self._cpu = mount if self._groups.is_v2 else mount / "cpu"
-        self._state, self._own_pods, self._proc = state, own_pods, proc
+        self._state = state
+        self._own_pods = own_pods
+        self._proc = proc
         self._block = block
         self._zram: list[str] = []
         """The file `mm_stat` of each zram device that is swap."""
@@ -77,7 +79,8 @@ class MemoryLimits:
         Raises:
             FivespotError: a value is refused, or a group of pods has no limit.
         """
-        own, tops = read_own_pods(self._own_pods), self._limits(self._shortages)
+        own = read_own_pods(self._own_pods)
+        tops = self._limits(self._shortages)
         wanted: dict[Setting, int] = {}
         self._rooms, self.pause = {}, float("inf")
         swaps = kernel_text(f"{self._proc}/swaps")
@@ -119,7 +122,9 @@ class MemoryLimits:
 
     def _follow(self, group: str, own: OwnPods, current: int | None) -> tuple[dict[Setting, int], bool]:
         """Return the limits for a group of pods and in it, and whether the owner stays out of swap."""
-        before, sizes, pods_in = self._shortages[group], {}, {}
+        before = self._shortages[group]
+        sizes = {}
+        pods_in = {}
         room, pods = self._measure(group)
         if is_tight(room, pods, before):
             pods_in = self._groups.pods_in(group)
@@ -137,7 +142,8 @@ class MemoryLimits:
     def _measure(self, group: str) -> tuple[Room, MemoryUsage]:
         """Return the tightest room of a group of pods, and the usage of the pods."""
         before = self._groups.usage(group)
-        rooms, parent = {"": self._room("")}, group
+        rooms = {"": self._room("")}
+        parent = group
         while parent := parent.rpartition("/")[0]:
             size = parse_weight(self._groups.read(parent, self._groups.limit_file))
             if size is not None and size < rooms[""].size:
@@ -150,7 +156,8 @@ class MemoryLimits:
     def _room(self, group: str, size: int = 0) -> Room:
         if group:
             return Room(size, self._groups.usage(group))
-        meminfo, arcstats = kernel_text(f"{self._proc}/meminfo"), kernel_text(f"{self._proc}/{_ARCSTATS}")
+        meminfo = kernel_text(f"{self._proc}/meminfo")
+        arcstats = kernel_text(f"{self._proc}/{_ARCSTATS}")
         return memory.host_room(meminfo, arcstats, map(kernel_text, self._zram))
 
     def _has_borrower(self, group: str, own: OwnPods) -> bool:
@@ -172,7 +179,8 @@ class MemoryLimits:
         planned = memory.limit_changes(current, self._originals.values, wanted)
         # A group of cgroup v2 has its limit at once, but needs further writes until it fits.
         again = {it: wanted[it] for it in self._exceeded if it in wanted and it in planned.originals}
-        before, self._exceeded = self._exceeded, {}
+        before = self._exceeded
+        self._exceeded = {}
         written = self._originals.apply(
             attrs.evolve(planned, writes={**again, **planned.writes}), self._write
         )

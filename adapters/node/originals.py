@@ -28,7 +28,8 @@ class Originals:
     """
 
     def __init__(self, file: Path, known: Container[Setting] | None = None) -> None:
-        self._file, self._known = file, known
+        self._file = file
+        self._known = known
         self.values: Values = read_state(file, self._parse, _LOSS, _MOST_BYTES) or {}
         if not self.values:
             write_state(file, None)

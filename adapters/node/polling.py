@@ -35,7 +35,8 @@ class Polling:
                 time.sleep(min(self._next, deadline) - now)
                 continue
             self._next = now + self._interval
-            before, self._seen = self._seen, self._procfs.fingerprints()
+            before = self._seen
+            self._seen = self._procfs.fingerprints()
             self._changed = [pid for pid, seen in self._seen.items() if before.get(pid) != seen]
         return self._changed.pop()
 

@@ -122,14 +122,16 @@ class Procfs:
 
         A path on a dead mount may lead to it, and in doubt the owner wins.
         """
-        links, hangs = [], facts.hangs
+        links = []
+        hangs = facts.hangs
         for path in matcher.possible_links(facts):
             follow = functools.partial(self._real_path, path)
             try:
                 real = call(functools.partial(guarded, f"{self.root}: {path!r}", follow, limit=LIMIT_NEW))
                 links += [path] if real == undeleted(facts.exe or b"") else []
             except Hangs:
-                links, hangs = [*links, path], True
+                links = [*links, path]
+                hangs = True
         return attrs.evolve(facts, links=tuple(links), hangs=hangs) if links else facts
 
     def _real_path(self, path: bytes) -> bytes | None:
@@ -179,16 +181,19 @@ class Procfs:
         One worker reads them all, because a change of threads costs more than a read. If it stalls, another
         one goes on with the rest.
         """
-        pids, found = iter(self.pids()), dict[int, object]()
+        pids = iter(self.pids())
+        found = dict[int, object]()
 
         def read() -> None:
             for pid in pids:
                 with contextlib.suppress(Busy):
                     found[pid] = _fingerprint(ProcessFiles(self.root, pid))
 
-        job, count = Job(read), 0
+        job = Job(read)
+        count = 0
         while not job.wait(JOB_WAIT):
-            job, count = job if len(found) > count or job.is_queued else Job(read), len(found)
+            job = job if len(found) > count or job.is_queued else Job(read)
+            count = len(found)
         job.result()
         return found.copy()
 
@@ -217,7 +222,8 @@ class Procfs:
         self, facts: ProcessFacts, files: ProcessFiles, *, with_lineage: bool = True
     ) -> ProcessFacts:
         """Add the cgroup and the ancestors. Those of a pod's process are read only `with_lineage`."""
-        cpuset, cgroup = files.content("cpuset"), files.content("cgroup")
+        cpuset = files.content("cpuset")
+        cgroup = files.content("cgroup")
         # The exit may have begun since the first reading.
         stat = files.stat_or_none()
         exiting = stat is None or stat.exiting
@@ -257,7 +263,9 @@ def _names(files: ProcessFiles, *, announced: bool = False) -> ProcessFacts | No
     stat = files.stat_or_none()
     if stat is None:
         return None
-    exe, cmdline, hangs = None, None, False
+    exe = None
+    cmdline = None
+    hangs = False
     if not stat.is_kernel_thread:
         exe = files.exe()
         try:

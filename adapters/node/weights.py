@@ -82,7 +82,8 @@ class Weights:
         return self._apply(frozenset())
 
     def _apply(self, parties: frozenset[Party]) -> Values:
-        files, slices = self._read_files(), self._slices()
+        files = self._read_files()
+        slices = self._slices()
         # A call of systemctl costs ten times as much as reading all files.
         if self._settled == (files, slices, parties):
             return {}

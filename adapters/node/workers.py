@@ -60,7 +60,8 @@ class _Attempt(Generic[T]):
         _POOL.start(self)
 
     def run(self) -> None:
-        _CURRENT.attempt, self.is_queued = self, False
+        _CURRENT.attempt = self
+        self.is_queued = False
         try:
             self.value = self.function()
         except Exception as error:  # noqa: BLE001 - `Job.result` raises it
@@ -124,7 +125,8 @@ def guarded(
     Raises:
         Hangs, Busy: the read was not begun.
     """
-    attempt, own = _CURRENT.attempt, _Read(time.monotonic())
+    attempt = _CURRENT.attempt
+    own = _Read(time.monotonic())
     assert attempt is not None  # noqa: S101 - in another thread, a hang would stop the caller
     while (other := _READS.setdefault(name, own)) is not own:
         if not other.hangs:
@@ -172,7 +174,8 @@ class _Pool:
                         raise
 
     def _work(self) -> None:
-        wake, attempt = threading.Lock(), None
+        wake = threading.Lock()
+        attempt = None
         wake.acquire()
         while True:
             with self._lock:

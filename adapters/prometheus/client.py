@@ -68,7 +68,8 @@ class Prometheus:
                 ssl=self._trusted(),
                 allow_redirects=False,
             ) as response:
-                status, body = response.status, await _body(response)
+                status = response.status
+                body = await _body(response)
         except aiohttp.ClientConnectorCertificateError as error:
             message = f"the certificate of {self._url} is not trusted; check --prometheus-ca-file"
             raise _failed(message, str(error.certificate_error)) from error
@@ -110,7 +111,8 @@ class Prometheus:
             try:
                 ca = self._ca_file.read_bytes()
                 if ca != self._ca:
-                    self._tls, self._ca = ssl.create_default_context(cafile=self._ca_file), ca
+                    self._tls = ssl.create_default_context(cafile=self._ca_file)
+                    self._ca = ca
             except OSError as error:  # also ssl.SSLError
                 message = f"--prometheus-ca-file {self._ca_file} is not a readable PEM file"
                 raise _failed(message, str(error)) from error

@@ -43,7 +43,8 @@ class Agents(Worker):
         name = body["metadata"]["name"].removeprefix(AGENT_CONFIG_PREFIX if resource == CONFIG_MAPS else "")
         if name in self._real_agents or (found := self._seen.get((NODES, "", name))) is None:
             return
-        node, now = read_node(found), self._clock.now()
+        node = read_node(found)
+        now = self._clock.now()
         present = OWNER_PRESENT in found["metadata"].get("annotations", {})
         owner = self._owners.get(name, ALWAYS_AWAY).with_presence(0, now, present=present)
         self._owners[name] = owner

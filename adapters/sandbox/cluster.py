@@ -92,7 +92,8 @@ class Cluster:
 @asynccontextmanager
 async def cluster(clock: Clock) -> AsyncIterator[Cluster]:
     """Run an empty cluster during the block."""
-    server, token = SandboxServer(tls=True, now=clock.now), secrets.token_urlsafe(24)
+    server = SandboxServer(tls=True, now=clock.now)
+    token = secrets.token_urlsafe(24)
     server.tokens = {token: ADMIN}
     Workloads(server.world.store)
     await server.start()

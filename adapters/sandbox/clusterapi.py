@@ -55,14 +55,16 @@ class ClusterApi(Worker):
         self._gateway = gateway
         self._child = child
         self._hosts = hosts
-        self._provision, self._remove = provision, remove
+        self._provision = provision
+        self._remove = remove
         self._due: dict[tuple[str, bool], float] = {}
         self._first_namespace: dict[str, str] = {}
 
     async def reconcile(self, resource: Resource, body: Object) -> None:
         """Reconcile a Machine once."""
         meta = body["metadata"]
-        namespace, name = meta["namespace"], meta["name"]
+        namespace = meta["namespace"]
+        name = meta["name"]
         going = bool(meta.get("deletionTimestamp"))
         if FINALIZER not in meta.get("finalizers", []):
             await self._own(body)
@@ -84,7 +86,8 @@ class ClusterApi(Worker):
     async def _own(self, machine: Object) -> None:
         """Add our finalizer, and make the Machine own its bootstrap and infrastructure objects."""
         meta = machine["metadata"]
-        namespace, name = meta["namespace"], meta["name"]
+        namespace = meta["namespace"]
+        name = meta["name"]
         owner = {
             "apiVersion": MACHINES.api_version,
             "kind": MACHINES.kind,
@@ -123,7 +126,8 @@ class ClusterApi(Worker):
 
     async def _join(self, namespace: str, name: str) -> None:
         """Start the host's kubelet, and name its Node in the Machine."""
-        provider_id, node = f"stand-in://{namespace}/{name}", self._node_of(namespace, name)
+        provider_id = f"stand-in://{namespace}/{name}"
+        node = self._node_of(namespace, name)
         await self._gateway.merge_patch(MACHINES, namespace, name, {"spec": {"providerID": provider_id}})
         await self._hosts.switch_on(node, provider_id)
         named = {NODE_MACHINE: name, NODE_CLUSTER_NAMESPACE: namespace}
@@ -147,8 +151,10 @@ class ClusterApi(Worker):
     async def _take_down(self, machine: Object) -> None:
         """Delete infrastructure, bootstrap object, Node and Machine, in the real Cluster API's order."""
         meta = machine["metadata"]
-        namespace, name = meta["namespace"], meta["name"]
-        node, freed = self._node_of(namespace, name), {"metadata": {"finalizers": None}}
+        namespace = meta["namespace"]
+        name = meta["name"]
+        node = self._node_of(namespace, name)
+        freed = {"metadata": {"finalizers": None}}
         await self._hosts.switch_off(node)
         for resource, dependent in await self._dependents(machine):
             with contextlib.suppress(NotFound):

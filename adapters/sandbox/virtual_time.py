@@ -124,7 +124,8 @@ class IdleSelector(selectors.DefaultSelector):
             return []
         ready: list[tuple[selectors.SelectorKey, int]] = []
         if (behind := self._behind(self.speed)) < left:
-            real, begun = (left - behind) / self.speed, time.monotonic()
+            real = (left - behind) / self.speed
+            begun = time.monotonic()
             ready = super().select(real if timeout is None else min(real, timeout))
             # A wait is no work, so all of it counts.
             behind += (time.monotonic() - begun) * self.speed
@@ -133,11 +134,13 @@ class IdleSelector(selectors.DefaultSelector):
 
     def _behind(self, speed: float) -> float:
         """Return the seconds by which the clock is late."""
-        now, clock = time.monotonic(), self._clock.monotonic()
+        now = time.monotonic()
+        clock = self._clock.monotonic()
         behind = self._virtual + (now - self._real) * speed - clock
         if behind > _CATCH_UP * speed:
             behind = _CATCH_UP * speed
-            self._real, self._virtual = now, clock + behind
+            self._real = now
+            self._virtual = clock + behind
         return max(0.0, behind)
 
 

@@ -82,7 +82,8 @@ class Workloads:
 
 def _fits(pod: Object, node: Object) -> bool:
     """Whether a Node takes new pods, has the labels that the pod selects, and only taints it tolerates."""
-    spec, labels = pod["spec"], node["metadata"].get("labels") or {}
+    spec = pod["spec"]
+    labels = node["metadata"].get("labels") or {}
     taints = [taint for taint in node["spec"].get("taints") or [] if taint["effect"] != "PreferNoSchedule"]
     return (
         not node["spec"].get("unschedulable")

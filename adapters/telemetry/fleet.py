@@ -85,7 +85,9 @@ class FleetGauges:
 
         No reconcile runs during a scrape, so only machines that have changed or are late are judged again.
         """
-        now, before, self._judged = self._clock.now(), self._judged, {}
+        now = self._clock.now()
+        before = self._judged
+        self._judged = {}
         troubled = []
         for key, view in self._machines.items():
             each = before.get(key)

@@ -22,8 +22,11 @@ from fivespot.core.decision.status.metrics import DRAINED, TIMED_OUT, ReclaimTim
 PREFIX = "fivespot"
 OK, ERROR, OUTDATED = "ok", "error", "outdated"
 """Results of a reconcile: done, failed, or to be repeated because the data was outdated or incomplete."""
-RESOLVED, UNRESOLVED = "resolved", "unresolved"
-EVICTED, BLOCKED, FAILED = "evicted", "blocked", "failed"
+RESOLVED = "resolved"
+UNRESOLVED = "unresolved"
+EVICTED = "evicted"
+BLOCKED = "blocked"
+FAILED = "failed"
 CONNECTED = "connected"
 ANSWERED = "answered"
 
@@ -255,7 +258,8 @@ class Metrics:
 
     def status_written(self, machine: MachineView, tally: Tally) -> None:
         """Count the changes that one write of a machine's status reports."""
-        (namespace, provider_kind), name = _scope(machine), machine.metadata.name
+        (namespace, provider_kind) = _scope(machine)
+        name = machine.metadata.name
         if tally.killed:
             self._kills.inc()
         if tally.transition:

@@ -113,12 +113,15 @@ def _config_of(programs: Sequence[str]) -> AgentConfig:
 
 def survey(config: AgentConfig, procfs: Procfs) -> Survey:
     """Match every process as the installed agent would. Only the process of this command is left out."""
-    matcher, near_misses = Matcher(config), NearMisses(config)
+    matcher = Matcher(config)
+    near_misses = NearMisses(config)
     # Its ancestors are not left out: the owner's program may be the terminal in which this command runs.
     running = procfs.itself()
     itself = Itself(pid=running.pid, family=frozenset(one for one in running.family if one[0] == running.pid))
     processes = unreadable = 0
-    found, hanging, jobs = [], [], []
+    found = []
+    hanging = []
+    jobs = []
     for pid in _pids(procfs):
         # Processes that hang reach their deadlines together.
         jobs.append(Job(functools.partial(_examine, procfs, pid, matcher, itself)))
@@ -237,7 +240,8 @@ def _as_json(config: str, settings: AgentConfig, surveyed: Survey) -> dict[str, 
 
 
 def _process(process: Found) -> dict[str, Any]:
-    facts, details = process.facts, process.details
+    facts = process.facts
+    details = process.details
     return {
         "pid": facts.pid,
         "comm": _text(facts.comm),

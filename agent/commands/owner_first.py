@@ -88,7 +88,8 @@ def command(
     signal.pthread_sigmask(signal.SIG_BLOCK, _STOP)
     try:
         state_dir.mkdir(exist_ok=True)
-        weights, limits = Weights(groups, state_dir), MemoryLimits(groups, state_dir, own_pods)
+        weights = Weights(groups, state_dir)
+        limits = MemoryLimits(groups, state_dir, own_pods)
         sysctls = Sysctls(state_dir, sysctl_root)
         notify_ready()
         due = 0.0

@@ -89,9 +89,11 @@ def _ask(path: Path, question: bytes, procfs: Procfs) -> None:
     try:
         ok, lines = json.loads(local_socket.ask(path, question))
     except TimeoutError:
-        ok, lines = False, [_BUSY, LAST_RESORT]
+        ok = False
+        lines = [_BUSY, LAST_RESORT]
     except (OSError, ValueError):
-        ok, lines = False, [f"No agent answers at {path}, so your programs may not give this machine back."]
+        ok = False
+        lines = [f"No agent answers at {path}, so your programs may not give this machine back."]
         if procfs.kubernetes_process():
             lines += ["It is probably lent: Kubernetes runs on it.", LAST_RESORT]
         else:

@@ -61,7 +61,8 @@ def host_setups(
     caller keeps repairing. Without a ConfigMap it yields nothing: the controller may be removing the agent.
     """
     last: HostSetup | None = None
-    failures, random = 0, Random()  # noqa: S311 - for the jitter of retries
+    failures = 0
+    random = Random()  # noqa: S311 - for the jitter of retries
     with closing(_ConfigMap(access, node)) as source:
         while True:
             try:

@@ -125,7 +125,8 @@ def _tls(context: Context) -> ssl.SSLContext:
     if context.insecure:
         tls.check_hostname = False
         tls.verify_mode = ssl.CERT_NONE
-    certificate, key = context.certificate.content, context.key.content
+    certificate = context.certificate.content
+    key = context.key.content
     if certificate:
         # The kubelet keeps both in one file, and names it twice.
         _load_certificate(tls, certificate if key == certificate else certificate + b"\n" + key)

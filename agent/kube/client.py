@@ -99,7 +99,8 @@ class ApiClient:
     def _current_access(self) -> Access:
         if self._access is not None and self._access.outdated():
             self.close()
-        fallback, self._fallback = self._fallback, ""
+        fallback = self._fallback
+        self._fallback = ""
         if fallback:
             with suppress(NoAccess):
                 self._access = find_access(fallback)
@@ -206,14 +207,16 @@ class _Connection(HTTPConnection):
     def __init__(self, access: Access, seconds: float) -> None:
         self.default_port = HTTPS_PORT if access.tls else HTTP_PORT
         super().__init__(*host_and_port(access.context.server), timeout=seconds)
-        self._access, self._seconds = access, seconds
+        self._access = access
+        self._seconds = seconds
 
     def connect(self) -> None:
         """Open the socket; http.client calls this when it needs one."""
         self.sock = first_connection(self._open, self._seconds)
 
     def _open(self) -> socket.socket:
-        context, tls = self._access.context, self._access.tls
+        context = self._access.context
+        tls = self._access.tls
         if context.proxy:
             plain = open_tunnel(context.proxy, context.server, self._seconds)
         else:
@@ -223,7 +226,8 @@ class _Connection(HTTPConnection):
 
     def ask(self, path: str, patch: Mapping[str, Any] | None) -> HTTPResponse:
         """Send a merge patch, or a GET if there is none."""
-        context, body = self._access.context, None if patch is None else json.dumps(patch).encode()
+        context = self._access.context
+        body = None if patch is None else json.dumps(patch).encode()
         headers = [("Accept", "application/json"), ("User-Agent", NODE_AGENT), *context.headers]
         if context.token:
             headers.append(("Authorization", f"{context.scheme} {context.token}"))

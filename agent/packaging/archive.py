@@ -55,7 +55,8 @@ def build() -> bytes:
     with zipfile.ZipFile(output, "w") as archive:
         for name in sorted(files):
             entry = zipfile.ZipInfo(name)
-            entry.create_system, entry.external_attr = 3, 0o100644 << 16
+            entry.create_system = 3
+            entry.external_attr = 0o100644 << 16
             archive.writestr(entry, files[name])
     return output.getvalue()
 
@@ -63,7 +64,8 @@ def build() -> bytes:
 def _own_modules() -> dict[str, bytes]:
     """Return the sources of 5-Spot that the agent can import, by their path in the archive."""
     files: dict[str, bytes] = {}
-    pending, seen = [_START], {""}
+    pending = [_START]
+    seen = {""}
     while pending:
         name = pending.pop()
         if name in seen or name.startswith(_NEVER_IMPORTED):

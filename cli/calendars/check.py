@@ -63,7 +63,8 @@ def compare_manifest(path: str, ics: Path | None) -> None:
 
 def _differs(origin: CalendarOrigin, ics: Path | None) -> bool:
     """Compare one schedule with its source, print the result, and return whether they differ."""
-    provider, spec = origin.provider, origin.provider.body["spec"]
+    provider = origin.provider
+    spec = origin.provider.body["spec"]
     days, during, margins = origin.options()
     calendar: SessionCalendar | EventCalendar
     if ics is None:

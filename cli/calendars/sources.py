@@ -23,7 +23,8 @@ def read_events(
     path: Path, timezone: str | None, days: Days, during: str, margins: Margins
 ) -> tuple[EventFile, EventCalendar]:
     """Return the events of a file, and the calendar that they give. Without `timezone`, the file decides."""
-    where, (first, last) = zone(timezone) if timezone else None, days
+    where = zone(timezone) if timezone else None
+    (first, last) = days
     with progress(f"reading {path}"):
         found = event_file(path, where, first, last, margins)
     active = during == "open"

@@ -217,7 +217,8 @@ def _of_exchange(
             f"# It is active from {span(margins.after)} after each close until {span(margins.before)} before "
             "the next open."
         )
-        usual_name, annotations[CALENDAR_DURING] = f"{usual_name}-closed", during
+        usual_name = f"{usual_name}-closed"
+        annotations[CALENDAR_DURING] = during
     return _schedule(CAPITAL_MARKETS, name or usual_name, namespace, annotations, spec)
 
 
@@ -243,7 +244,8 @@ def _of_events(
         [*event_notes(source), *([last] if last else [])], warnings=(f"{text}." for text in warnings)
     )
     if not source.events:
-        days, left_out = f"between {calendar.first} and {calendar.last}", source.cancelled + source.moments
+        days = f"between {calendar.first} and {calendar.last}"
+        left_out = source.cancelled + source.moments
         raise click.ClickException(
             f"each event of {path} {days} is cancelled or has no length: {', '.join(left_out)}; "
             "correct the file"

@@ -171,7 +171,8 @@ def selected(old: Fleet, new: Fleet, selection: Selection) -> tuple[Fleet, Fleet
     # A machine cannot join while another one has the host.
     hosts = {it.host_key for it in found.machines if it.view.host}
     sharing = (it for it in _joined(old, new).machines if it.host_key in hosts)
-    machines, providers = {it.key for it in (*found.machines, *sharing)}, {it.key for it in found.providers}
+    machines = {it.key for it in (*found.machines, *sharing)}
+    providers = {it.key for it in found.providers}
     old, new = (
         Fleet(
             machines=tuple(each for each in fleet.machines if each.key in machines),

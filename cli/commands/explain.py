@@ -89,7 +89,8 @@ def command(
     paths += more_paths
     with advice_last():
         if paths:
-            fleet, obstacles = load_fleet(paths, allowed), Obstacles()
+            fleet = load_fleet(paths, allowed)
+            obstacles = Obstacles()
         else:
             lease = (lease_namespace, lease_name)
             fleet, obstacles = _from_cluster(
@@ -181,7 +182,9 @@ def _as_lines(
 
     yield f"{explained.machine} should be {'up' if explained.target.up else 'down'}: {explained.target.why}"
     yield ""
-    tree, phase, waiting = explained.tree, explained.phase, explained.waiting
+    tree = explained.tree
+    phase = explained.phase
+    waiting = explained.waiting
     kept = explained.kept_until
     facts = [
         ("at", f"{format_instant(explained.at)} ({clock(explained.at, local)}, {local.key})"),
@@ -250,7 +253,8 @@ def _last_answer(explained: Explanation) -> str:
 
 def _next(explained: Explanation, instant: str | None) -> str:
     """Return what will change the decision, and when."""
-    provider, decider = explained.provider or "the provider", explained.target.decider
+    provider = explained.provider or "the provider"
+    decider = explained.target.decider
     match decider:
         case Decider.DELETED:
             return "nothing: it is being deleted"
@@ -322,7 +326,8 @@ def _removal(shutdown: Shutdown | None, instant: Callable[[datetime], str]) -> I
 
 
 def _reclaim(explained: Explanation, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
-    reclaim, kept = explained.stored.reclaim, "kept closed" if explained.node else "kept out of the cluster"
+    reclaim = explained.stored.reclaim
+    kept = "kept closed" if explained.node else "kept out of the cluster"
     if reclaim is None or reclaim.state is None:
         return
     state = "in progress" if reclaim.state is ReclaimState.IN_PROGRESS else kept
@@ -338,7 +343,8 @@ def _reclaim(explained: Explanation, instant: Callable[[datetime], str]) -> Iter
 
 
 def _as_json(explained: Explanation) -> dict[str, object]:
-    shutdown, reclaim = explained.stored.shutdown, explained.stored.reclaim
+    shutdown = explained.stored.shutdown
+    reclaim = explained.stored.reclaim
     return {
         "machine": explained.machine,
         "at": format_instant(explained.at),

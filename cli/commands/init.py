@@ -241,7 +241,8 @@ def command(
         pattern, notes = built_in_pattern(cluster_name, timezone, k0s_version)
     options.require_one_way(pattern)
     if cluster_name is not None:
-        before, pattern = pattern.machine["spec"], for_cluster(pattern, cluster_name)
+        before = pattern.machine["spec"]
+        pattern = for_cluster(pattern, cluster_name)
         lost = before.keys() - pattern.machine["spec"].keys()
         notes += [warning(f"not copied, because --cluster names another cluster: spec.{key}") for key in lost]
     if schedule is not None:

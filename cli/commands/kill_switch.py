@@ -77,7 +77,8 @@ def command(
 
         if not dry_run:
             await patch_machine(gateway, machine, stored, change)
-        key, state = machine.metadata.key, _off(machine) if clear else _on(machine)
+        key = machine.metadata.key
+        state = _off(machine) if clear else _on(machine)
         if not clear and _why_node_stays_open(machine):
             still_open.append(key)
         changes = machine.intent.kill_switch != change.value or needs_ownership(stored, change)

@@ -59,7 +59,8 @@ def command(
     """
     with advice_last():
         whole = load_fleet(paths, allowed, selection.scope())
-        fleet, namespace = selection.of(whole), selection.scope()
+        fleet = selection.of(whole)
+        namespace = selection.scope()
         require_something(
             fleet, [f"namespace {namespace} of {path}" for path in paths] if namespace else paths
         )

@@ -62,7 +62,8 @@ def _state_argument(command: Callable[..., None]) -> Callable[..., None]:
     @functools.wraps(command)
     def sorted_out(machines: tuple[str, ...], state: str | None, **others: Any) -> None:
         if state is not None and state not in _STATES:
-            machines, state = (*machines, MACHINE(state)), None
+            machines = (*machines, MACHINE(state))
+            state = None
         command(machines=machines, state=state, **others)
 
     return sorted_out
@@ -157,7 +158,8 @@ async def _end(gateway: "Gateway", fleet: Fleet, until: TypedTime) -> datetime:
         if fleet.problems:
             message = f"{until.text!r} needs a zone, such as '{until.text} UTC', since the schedules"
             raise click.BadParameter(f"{message} cannot be read: {fleet.problems[0]}", param_hint="'--until'")
-    end, now = instant_of(until, "--until", fleet), present()
+    end = instant_of(until, "--until", fleet)
+    now = present()
     if end <= now:
         message = f"{format_instant(end)} is not in the future: it is {format_instant(now)} now"
         raise click.BadParameter(message, param_hint="'--until'")
@@ -184,7 +186,8 @@ async def replace_override(
     from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
     from fivespot.cli.deprecated import override as deprecated  # noqa: PLC0415
 
-    old, note = current_override(machine, present()), ""
+    old = current_override(machine, present())
+    note = ""
     if old is not None and many and shortens_off(old, override):
         override = old
         note = f"keeps its longer override '{old}'; to shorten it, name only this machine"
@@ -198,7 +201,9 @@ async def replace_override(
             raise FivespotError(f"nothing was changed: {undo.problem}")
         click.echo(f"Warning: {undo.problem}", err=True)
     patch, changes = override_patch(machine, override, undo.schedule)
-    key, change, stored = machine.metadata.key, override_change(override), stored or {}
+    key = machine.metadata.key
+    change = override_change(override)
+    stored = stored or {}
     changes |= needs_ownership(stored, change)
     if dry_run:
         for kind, meta in undo.deletions:

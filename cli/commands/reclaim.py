@@ -219,7 +219,8 @@ async def _release(
 ) -> MachineResult:
     from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
 
-    key, out = machine.metadata.key, reclaimed(machine)
+    key = machine.metadata.key
+    out = reclaimed(machine)
     if out is None:
         kept = stored_need(machine, present()).keeping
         waits = owner_first(machine) * bool(returns_by_itself(machine) or kept)

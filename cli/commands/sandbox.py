@@ -89,9 +89,11 @@ def command(
     fleet = Fleet.from_documents(documents, problems, allowed)
     require_sound(fleet, paths, "applied")
     if paths or start:
-        begin, script = instant_of(start, "--start", fleet) if start else present(), []
+        begin = instant_of(start, "--start", fleet) if start else present()
+        script = []
     else:
-        begin, script = demo.START, [*demo.SCRIPT]
+        begin = demo.START
+        script = [*demo.SCRIPT]
     length = instant_of(end, "--to", fleet, after=begin) - begin if end else None
     if length is not None and length <= timedelta():
         raise click.UsageError("the end is not after the start; check --from and --to")

@@ -121,7 +121,8 @@ async def _uninstall(
     """Return the machines, the changes to Nodes and a summary. Without `drain_timeout`, change nothing."""
     from fivespot.adapters.kube.client.errors import KindNotServed  # noqa: PLC0415 - not for --help
 
-    kind, yes = SCHEDULED_MACHINE, drain_timeout is not None
+    kind = SCHEDULED_MACHINE
+    yes = drain_timeout is not None
     async with await cluster.connect(announce=True) as gateway:
         try:
             resource = await gateway.resolve(kind.group, kind.name, kind.version)
@@ -131,7 +132,8 @@ async def _uninstall(
             cleanups = await clean_nodes(gateway, namespace, (), (), dry_run=not yes)
             return [], cleanups, "\n".join([_NO_CRD, *cleanup_notes(cleanups, (), done=yes)])
         machines = list((await gateway.list(resource, namespace)).each())
-        count, keys = counted(len(machines), "ScheduledMachine"), set(map(name_of, machines))
+        count = counted(len(machines), "ScheduledMachine")
+        keys = set(map(name_of, machines))
         # Before the deletion: it removes the conditions, also if the command fails afterwards.
         problems = {name_of(each): reset_warning(each) or node_warning(each) for each in machines}
         echo_remarks(
@@ -188,7 +190,8 @@ async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") 
             await gateway.merge_patch(resource, namespace, name, patch)
 
     meta = machine["metadata"]
-    namespace, name = meta["namespace"], meta["name"]
+    namespace = meta["namespace"]
+    name = meta["name"]
     try:
         # First, so that an interruption loses no Machine. Then again: a controller may have adopted it.
         await _disown(gateway, machine, warn=True)

@@ -19,7 +19,8 @@ from fivespot.core.names import MACHINE_API_VERSION, MACHINE_KIND
 
 async def find_undo(gateway: Gateway, machine: MachineView) -> Undo:
     """Return how to remove the override. A user who cannot read schedules can still override others."""
-    schedules, unreadable = {}, ""
+    schedules = {}
+    unreadable = ""
     for kind in KINDS:
         try:
             schedules[kind] = await gateway.get(

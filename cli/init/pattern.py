@@ -90,7 +90,8 @@ def file_pattern(
     require_sound(fleet, [path], "printed")
     bodies = [one.body for one in documents]
     pattern, state = without_state(pattern_in(bodies, fleet, path, for_nodes=for_nodes))
-    name, spec = pattern.machine["metadata"]["name"], pattern.machine["spec"]
+    name = pattern.machine["metadata"]["name"]
+    spec = pattern.machine["spec"]
     notes = [f"like {name}"]
     if not pattern.providers:
         notes.append(

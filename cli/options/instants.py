@@ -25,7 +25,8 @@ class Typed(click.ParamType[T]):
     """A value that a function of `core/typed_time.py` reads."""
 
     def __init__(self, name: str, parse: Callable[[str], T]) -> None:
-        self.name, self._parse = name, parse
+        self.name = name
+        self._parse = parse
 
     def convert(self, value: T | str, param: click.Parameter | None, ctx: click.Context | None) -> T:
         """Read the value, or fail with a usage error."""

@@ -30,7 +30,9 @@ class ObjectName(click.ParamType[str]):
     name = "name"
 
     def __init__(self, what: str, longest: int, *, dots: bool = True) -> None:
-        self._what, self._longest, self._dots = what, longest, dots
+        self._what = what
+        self._longest = longest
+        self._dots = dots
 
     def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> str:
         """Check the name, or fail with a usage error."""

@@ -15,7 +15,8 @@ from fivespot.cli.options.cluster import ClusterAccess, cluster_options
 if TYPE_CHECKING:
     from fivespot.adapters.telemetry.logs import Format
 
-_METRICS_PORT, _HEALTH_PORT = 8080, 8081
+_METRICS_PORT = 8080
+_HEALTH_PORT = 8081
 _RUST_LEVELS = {
     "trace": "debug",
     "debug": "debug",

@@ -55,7 +55,8 @@ class Phases:
         status = change.new.get("status") or {}
         if not status.get("phase") or status["phase"] == before:
             return
-        machine, phase = "/".join(change.key), Phase(status["phase"])
+        machine = "/".join(change.key)
+        phase = Phase(status["phase"])
         self.seen.setdefault(machine, []).append((self._now(), phase))
         view = read_machine(change.new)
         reason = reason_of(view.status)

@@ -90,7 +90,8 @@ async def _told(
     options: SandboxOptions, manifests: Manifests, clock: VirtualClock, selector: IdleSelector
 ) -> int:
     """Run a day, or as long as wanted, and print what happens."""
-    begun, end = time.monotonic(), later(options.start, options.length or _DAY)
+    begun = time.monotonic()
+    end = later(options.start, options.length or _DAY)
     expected = simulate(manifests.fleet, start=options.start, end=end, delays=_DELAYS, script=options.script)
     story = Story(_timezones(manifests.fleet))
     phases = Phases(clock.now, story.add)
@@ -126,7 +127,8 @@ def _introduce(here: Sandbox, options: SandboxOptions) -> None:
 
 def _signalled() -> asyncio.Event:
     """Return an event that SIGINT (Ctrl-C), SIGTERM and SIGHUP (a closed terminal) set."""
-    stop, loop = asyncio.Event(), asyncio.get_running_loop()
+    stop = asyncio.Event()
+    loop = asyncio.get_running_loop()
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         loop.add_signal_handler(number, stop.set)
     return stop

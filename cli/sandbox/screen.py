@@ -24,7 +24,8 @@ from fivespot.core.errors import FivespotError
 
 _FRAME_SECONDS: Final = 0.25
 _SPEEDS: Final = (1.0, 10.0, 60.0, 600.0, 3600.0)
-_UP, _DOWN = b"\x1b[A", b"\x1b[B"
+_UP = b"\x1b[A"
+_DOWN = b"\x1b[B"
 
 
 class Screen:
@@ -117,7 +118,8 @@ class Screen:
 @contextlib.contextmanager
 def _single_keys(pressed: Callable[[bytes], None]) -> Iterator[None]:
     """Report each key at once, without the Enter key, during the block."""
-    keyboard, loop = sys.stdin.fileno(), asyncio.get_running_loop()
+    keyboard = sys.stdin.fileno()
+    loop = asyncio.get_running_loop()
     before = termios.tcgetattr(keyboard)
 
     def read() -> None:

@@ -51,10 +51,12 @@ class _Shortened:
     text: Text
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        text, room = self.text.copy(), options.max_width
+        text = self.text.copy()
+        room = options.max_width
         if text.cell_len > room and (end := text.plain.rfind(" ", 0, room - 1)) > 0:
             text = Text.assemble(text[:end], " …", style=text.style)
-        text.no_wrap, text.overflow = True, "ellipsis"
+        text.no_wrap = True
+        text.overflow = "ellipsis"
         yield text
 
 
@@ -146,8 +148,10 @@ class View:
         """Return when the answer of the provider changes, in its own time zone."""
         if not (at := part(item, "status").get("nextTransition")):
             return ""
-        schedule, instant = item["spec"]["schedule"], parse_instant(at)
-        kind, home = kind_of(schedule["apiVersion"], schedule["kind"]), item["metadata"]["namespace"]
+        schedule = item["spec"]["schedule"]
+        instant = parse_instant(at)
+        kind = kind_of(schedule["apiVersion"], schedule["kind"])
+        home = item["metadata"]["namespace"]
         provider = self.store.get(f"{kind.plural}.{kind.group}", (home, schedule["name"])) if kind else None
         fallback = self.timezones.get(f"{home}/{item['metadata']['name']}", "UTC")
         timezone = part(provider, "status").get("effectiveTimezone") or fallback
@@ -172,7 +176,8 @@ def _provider_fault(item: Object) -> str:
 
 
 def _why(item: Object) -> Text:
-    message, schedule = one_line(part(item, "status").get("message") or ""), item["spec"]["schedule"]
+    message = one_line(part(item, "status").get("message") or "")
+    schedule = item["spec"]["schedule"]
     if message == answer(f"{schedule['kind']}/{schedule['name']}", active=False):
         # The kind of the provider would fill the column.
         message = answer(schedule["name"], active=False)

@@ -20,7 +20,9 @@ _RULER: Final = " " * 12 + "".join(f"{hour:02}    " for hour in range(0, 24, 3))
 
 def print_calendar(run: Run, display_tz: str | None) -> None:
     """Print each group in the zone of its schedule, or in `display_tz`; then the legend and the total."""
-    out, groups, used = console(), timelines(run), set[Cell]()
+    out = console()
+    groups = timelines(run)
+    used = set[Cell]()
     for group in groups:
         timezone = display_tz or group.timezone
         days = list(rows(group, run.start, run.end, timezone))

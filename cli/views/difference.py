@@ -179,7 +179,8 @@ def _hours(found: Difference) -> str:
 
 
 def _row(changed: ChangedDay, limit: int) -> tuple[str, ...]:
-    day, local = changed.day, zone(changed.day.timezone)
+    day = changed.day
+    local = zone(changed.day.timezone)
     spans = sorted([*((span, "+") for span in changed.gained), *((span, "-") for span in changed.lost)])
     times = [
         f"{sign}{start.astimezone(local):%H:%M}.."

@@ -55,12 +55,14 @@ def _fitted(rows: Iterable[_Row], limits: Sequence[int], quoted: Quote) -> list[
     alike = grouped(rows, lambda it: (it.kind, it.field, it.text)).values()
     fields = grouped(alike, lambda it: (it[0].kind, _INDEX.sub("[]", it[0].field)))
     for limit in limits:
-        lines, left = list[str](), len(fields)
+        lines = list[str]()
+        left = len(fields)
         for (_, field), groups in fields.items():
             longer = [*lines, *_of_field(field, groups, limit, quoted)]
             if sum(map(len, longer)) > _ROOM:
                 break
-            lines, left = longer, left - 1
+            lines = longer
+            left = left - 1
         if not left:
             return lines
     return [*lines, f"and {counted(left, 'more field')}; see -o json"]
@@ -82,7 +84,8 @@ def _of_field(field: str, groups: list[list[_Row]], limit: int, quoted: Quote) -
 
 def _old_and_new(edit: Edit) -> str:
     """Return `old -> new`. Of long values, return the part that differs."""
-    old, new = _value(edit.old), _value(edit.new)
+    old = _value(edit.old)
+    new = _value(edit.new)
     if max(len(old), len(new)) <= _LONGEST_VALUE:
         return f"{old} -> {new}"
     if isinstance(edit.old, list) and isinstance(edit.new, list) and set(edit.old) != set(edit.new):

@@ -116,7 +116,8 @@ def month_table(report: HistoryReport) -> Iterator[str]:
 
 
 def _month_line(report: HistoryReport) -> str:
-    title, sums = f"{month_name(report.month)} (UTC)", report.month_total()
+    title = f"{month_name(report.month)} (UTC)"
+    sums = report.month_total()
     if sums is None:
         return f"{title}: no offered time is on record."
     gaps = f" For {hours(sums.unwatched)} more hours, {GAP}." if sums.unwatched else ""

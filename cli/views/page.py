@@ -20,7 +20,8 @@ from fivespot.core.zones import zone
 def page_of(overview: Overview, display_tz: str | None, scope: str = "") -> str:
     """Return the page in `display_tz`, or the zone of most machines. `scope` names the part of a cluster."""
     timezone = display_tz or main_zone(overview.groups)
-    data, capacity = PageData(overview, timezone), overview.capacity()
+    data = PageData(overview, timezone)
+    capacity = overview.capacity()
     peak_at, peak = max(capacity, key=lambda step: step[1])
     start, end = (moment(at, timezone, year=True) for at in (overview.start, overview.end))
     return template_named("page.html").render(
@@ -45,7 +46,8 @@ def _totals(
     overview: Overview, timezone: str, peak_at: datetime, peak: int
 ) -> Iterator[tuple[str, str, str]]:
     """Yield the name, the figure and the remark of each total."""
-    machines, hours = len(overview.fleet.machines), machine_hours(overview.groups)
+    machines = len(overview.fleet.machines)
+    hours = machine_hours(overview.groups)
     average = hours / ((overview.end - overview.start) / timedelta(hours=1))
     share = average / (machines or 1)
     yield "Machine-hours", f"{hours:,.0f}", f"as much as {average:,.1f} full-time machines"

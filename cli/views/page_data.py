@@ -39,7 +39,8 @@ class PageData:
 
     def as_json(self) -> dict[str, Any]:
         """Return everything that the script reads."""
-        overview, explanations = self._overview, self._overview.explanations()
+        overview = self._overview
+        explanations = self._overview.explanations()
         groups = [
             self._group(group) | self._explanation(group, explanations.get(group))
             for group in overview.groups
@@ -83,9 +84,11 @@ class PageData:
         wanted = f"{'in' if found.target.up else 'out of'} the cluster"
         if found.node:
             wanted = f"{'lent' if found.target.up else 'closed'} (Node {found.node})"
-        first, several = group.names[0], len(group.names) > 1
+        first = group.names[0]
+        several = len(group.names) > 1
         lines = [f"{'For example, ' * several}{first} should be {wanted}."]
-        status, live = found.stored, self._overview.live
+        status = found.stored
+        live = self._overview.live
         if live and status.phase:
             lines.append(f"The cluster reports {status.phase}{f' for {first}' * several}: {found.waiting}")
         if live and found.node_report not in found.waiting:

@@ -19,7 +19,9 @@ class StatusScreen:
     """Prints overviews in one format. `scope` says which part of the cluster they show."""
 
     def __init__(self, output: str, display_tz: str | None, scope: str) -> None:
-        self._output, self._display_tz, self._scope = output, display_tz, scope
+        self._output = output
+        self._display_tz = display_tz
+        self._scope = scope
         self._console = console()
         self._live: Live | None = None
         self._text = Text()

@@ -60,7 +60,8 @@ def problems_of_update(kind: Kind, new: Mapping[str, Any], old: Mapping[str, Any
 
 def _kind(document: Mapping[str, Any], known: Sequence[Kind]) -> Kind | InvalidSpec:
     """Return the kind that the manifest names, or the problem if there is no such kind."""
-    api_version, name = document.get("apiVersion"), document.get("kind")
+    api_version = document.get("apiVersion")
+    name = document.get("kind")
     named = [kind for kind in known if kind.name == name]
     if not isinstance(api_version, str) or group_of(api_version) not in _GROUPS:
         versions = " or ".join(sorted({kind.api_version for kind in named or known}))

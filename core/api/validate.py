@@ -29,7 +29,9 @@ def problems_of(schema: Schema, value: Any, path: str = "") -> tuple[InvalidSpec
 @functools.lru_cache(maxsize=256)
 def _checker(schema: Schema) -> _Check:
     """Return the function that checks a value of this schema. It has only the steps that the schema needs."""
-    bounds, wrong_type, below = schema.bounds, _TYPE_CHECKS[schema.type], _below(schema)
+    bounds = schema.bounds
+    wrong_type = _TYPE_CHECKS[schema.type]
+    below = _below(schema)
     limits = list(_limits(schema))
     rules = [rule for rule in (*bounds.rules, *map(forbidden_rule, bounds.forbidden)) if not rule.transition]
 
@@ -57,7 +59,8 @@ def _below(schema: Schema) -> _Check | None:
 
 
 def _entries(schema: Schema, check: _Check, value: Any, path: str) -> list[InvalidSpec]:
-    errors, is_list = list(_repeated(schema.bounds, value, path)), isinstance(value, list)
+    errors = list(_repeated(schema.bounds, value, path))
+    is_list = isinstance(value, list)
     for key, item in enumerate(value) if is_list else value.items():
         if is_list or item is not None:
             errors += check(item, json_path(path, key))
@@ -114,7 +117,8 @@ def _limits(schema: Schema) -> Iterator[tuple[Callable[[Any], object], str]]:
             lambda value: least <= len(value) and (most is None or len(value) <= most),
             remedy.format(least, most),
         )
-    low, high = bounds.minimum, bounds.maximum
+    low = bounds.minimum
+    high = bounds.maximum
     if low is not None or high is not None:
         yield (
             lambda value: (low is None or value >= low) and (high is None or value <= high),

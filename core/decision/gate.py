@@ -46,7 +46,8 @@ def _invalid(context: ReconcileContext) -> Obstacle | None:
 
 def _no_access(context: ReconcileContext) -> Obstacle | None:
     """Lend only what can be taken back. Requests, taints and a Node that stays need the child cluster."""
-    machine, unknown = context.machine, context.obs.access_lost or context.no_access
+    machine = context.machine
+    unknown = context.obs.access_lost or context.no_access
     needed = (
         not context.is_reset or machine.intent.reclaim_enabled or (machine.spec and machine.spec.node_taints)
     )

@@ -526,7 +526,8 @@ def tokens_of(node: NodeView) -> list[str]:
 
 def last_node_name(machine: MachineView) -> str:
     """Return the name of the Node that may be left over, else of the Node with the reclaim request."""
-    last, reclaim = machine.status.last_node, machine.status.reclaim
+    last = machine.status.last_node
+    reclaim = machine.status.reclaim
     if last is not None:
         return last.name
     return reclaim.node.name if reclaim is not None and reclaim.node is not None else ""

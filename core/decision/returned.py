@@ -36,7 +36,8 @@ def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple
 
 
 def _held(context: ReconcileContext, record: Reclaim) -> str:
-    meta, stored = context.machine.metadata, context.status.reclaim
+    meta = context.machine.metadata
+    stored = context.status.reclaim
     release = reclaims.kubectl_release(meta.namespace, meta.name, stored.observed_at if stored else None)
     return reclaim_held(record.reason, release, ends=ends_of_hold(context.machine, record.reason).by_owner)
 
@@ -51,7 +52,8 @@ def why_not_lent(context: ReconcileContext) -> tuple[str, str]:
 
 
 def _other_rule(context: ReconcileContext) -> tuple[str, str]:
-    intent, record = context.machine.intent, context.status.reclaim
+    intent = context.machine.intent
+    record = context.status.reclaim
     if intent.kill_switch:
         text = context.target.why if context.obs.host_killed_by else messages.KILLED
         return reasons.KILL_SWITCH_ACTIVATED, text

@@ -48,7 +48,8 @@ def plan_undo(machine: MachineView, found: Mapping[Kind, Mapping[str, Any]], unr
         found: the schedules with the name of an override, in the order of `KINDS`.
         unreadable: why a schedule could not be read; empty if all could.
     """
-    current, name = machine.intent.schedule, schedule_name(machine)
+    current = machine.intent.schedule
+    name = schedule_name(machine)
     metadata = {kind: decode_metadata(body.get("metadata")) for kind, body in found.items()}
     ours = {
         kind: meta for kind, meta in metadata.items() if meta.labels.get(OVERRIDE_OF) == machine.metadata.name

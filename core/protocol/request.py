@@ -80,7 +80,8 @@ def read_request(annotations: Mapping[str, str], node_uid: str) -> Request | Non
     """Return the request in the annotations of a Node; None without one."""
     if annotations.get(RECLAIM_REQUESTED) != "true":
         return None
-    text, at = annotations.get(RECLAIM_REASON, ""), annotations.get(RECLAIM_REQUESTED_AT)
+    text = annotations.get(RECLAIM_REASON, "")
+    at = annotations.get(RECLAIM_REQUESTED_AT)
     return Request(text=text, requested_at=at, node_uid=node_uid)
 
 

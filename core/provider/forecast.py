@@ -40,14 +40,16 @@ class Forecast:
     def __attrs_post_init__(self) -> None:
         shared = self.members.shared
         if shared.now != self.now:
-            shared.now, shared.predictions = self.now, {}
+            shared.now = self.now
+            shared.predictions = {}
 
     def change(self, logic: Logic, active: bool) -> datetime | None:  # noqa: FBT001 - a value, not a flag
         """Return the first second whose answer is not `active`; if `back`, since when the answer is `active`.
 
         None if there is none, or if it is unknown.
         """
-        at, instants = self.now, self._instants(logic)
+        at = self.now
+        instants = self._instants(logic)
         try:
             while (
                 (prediction := logic.predict(at, self))
@@ -70,14 +72,16 @@ class Forecast:
         The search ends at `change`, or without it `_FAR` after the first edge. At that edge a member changes,
         and the composite searches again.
         """
-        at, enough = self.now, change
+        at = self.now
+        enough = change
         for _ in range(self._instants(logic)):
             prediction = logic.predict(at, self)
             if prediction is None or not prediction.active:
                 break
             if prediction.edge is None or prediction.edge >= NO_END:
                 return NO_END
-            at, enough = prediction.edge, enough or later(prediction.edge, _FAR)
+            at = prediction.edge
+            enough = enough or later(prediction.edge, _FAR)
             if at >= enough:
                 break
         return at if at != self.now else None
@@ -88,7 +92,8 @@ class Forecast:
 
     def predict(self, reference: ScheduleReference, at: datetime) -> Prediction:
         """Return what a provider says at an instant."""
-        key, known = (reference.label, at, self.back, self.sure), self.members.shared.predictions
+        key = (reference.label, at, self.back, self.sure)
+        known = self.members.shared.predictions
         if key not in known:
             # Else the recursion would not end, or would overflow the stack.
             if refusal_of([reference], self.members):
@@ -105,9 +110,11 @@ class Forecast:
         if self.sure and (verdict.next_transition is None or verdict.active_until is not None):
             known = verdict.active_until is not None and at < verdict.active_until
             return Prediction(active=True, edge=verdict.active_until) if known else Prediction(active=None)
-        edge, beyond = verdict.next_transition, at
+        edge = verdict.next_transition
+        beyond = at
         if self.back:
-            edge, beyond = verdict.last_transition, at + _SECOND
+            edge = verdict.last_transition
+            beyond = at + _SECOND
         if edge is None or (at >= edge if self.back else at < edge):
             return Prediction(active=verdict.active, edge=edge)
         if beyond != edge:

@@ -19,7 +19,8 @@ _CYCLE: Final = Nesting(cyclic=True)
 
 def nesting_of(references: Sequence[ScheduleReference], members: Members) -> Nesting:
     """Return the nesting of a provider with these members. A namespace's composites visit each only once."""
-    known, entered = members.shared.nestings, set[str]()
+    known = members.shared.nestings
+    entered = set[str]()
     # No recursion: a chain of references may be longer than the stack.
     pending = [(reference, False) for reference in references]
     while pending:

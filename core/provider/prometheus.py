@@ -67,7 +67,8 @@ def truth_of(answer: Any, *, hold_if_empty: bool = False) -> bool:
         if answer["status"] == "error":
             said = f"{answer['errorType']}: {answer['error']}"
             raise QueryError(reasons.QUERY_FAILED, "Prometheus returned an error", said)
-        kind, result = answer["data"]["resultType"], answer["data"]["result"]
+        kind = answer["data"]["resultType"]
+        result = answer["data"]["result"]
         warnings = [text for text in answer.get("warnings") or () if not text.startswith(_INFO)]
     except (KeyError, TypeError, AttributeError) as error:
         raise _unusable("the answer does not have the format of Prometheus's HTTP API") from error

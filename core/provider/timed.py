@@ -22,7 +22,8 @@ class Timed(Unaided):
 
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:  # noqa: ARG002 - it needs none
         """Return whether the schedule is active, and until when."""
-        active, due = self.schedule.active(now), self.schedule.next_transition(now)
+        active = self.schedule.active(now)
+        due = self.schedule.next_transition(now)
         word = "open" if active else "closed"
         return LogicAnswer(
             active=active,

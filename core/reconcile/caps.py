@@ -109,7 +109,8 @@ class _StageSlots:
         for key in granted:
             self.busy[key] = _Busy(everybody.pop(key), ends)
         answered = [*granted, *(key for key in self.asking if key in everybody)]
-        self.waiting, self.asking = everybody, {}
+        self.waiting = everybody
+        self.asking = {}
         return answered
 
 
@@ -187,7 +188,8 @@ class SlotTable:
 
 def claim_of(machine: MachineView, *, failed: bool = False) -> Claim:
     """Return the claim of a machine. `failed`: its last try has failed, even if status does not say so."""
-    meta, spec = machine.metadata, machine.spec
+    meta = machine.metadata
+    spec = machine.spec
     claim = Claim(
         key=meta.key,
         cluster=_cluster_of(machine),
@@ -230,7 +232,8 @@ def begins(stored: ScheduledMachineStatus, decision: Decision) -> Stage | None:
     actions = (action for group in decision.groups for action in group.actions)
     if any(isinstance(action, Create) and action.role is Role.MACHINE for action in actions):
         return Stage.PROVISIONING
-    before, after = stored.shutdown, decision.status.shutdown
+    before = stored.shutdown
+    after = decision.status.shutdown
     began = before is not None and before.started_at is not None
     if after is not None and after.started_at is not None and not began and after.manner is Manner.GRACEFUL:
         return Stage.DRAINING
@@ -239,7 +242,8 @@ def begins(stored: ScheduledMachineStatus, decision: Decision) -> Stage | None:
 
 def under_way(status: ScheduledMachineStatus, policy: Policy) -> UnderWay | None:
     """Return the stage that a machine is in, according to its status; None if it needs no slot."""
-    shutdown, coming = status.shutdown, status.provisioning
+    shutdown = status.shutdown
+    coming = status.provisioning
     if shutdown is not None:
         if shutdown.started_at is None or shutdown.drain_deadline is None or shutdown.drained_at is not None:
             return None

@@ -32,7 +32,8 @@ class HeartbeatTimer:
         """Return the age of the heartbeat, or of an outage. The first pauses while no agent can write."""
         if isinstance(node, Unknown):
             if self._unread_since is None:
-                self._unread_since, self._renewed = monotonic, False
+                self._unread_since = monotonic
+                self._renewed = False
             return HeartbeatAge(age=timedelta(seconds=monotonic - self._unread_since), renewed=False)
         if self._unread_since is not None:
             self._since += monotonic - self._unread_since
@@ -41,9 +42,12 @@ class HeartbeatTimer:
         seen = value_of(node)
         arrived = False
         if seen is None:
-            self._value, self._since = None, monotonic
+            self._value = None
+            self._since = monotonic
         elif (value := seen.annotations.get(AGENT_HEARTBEAT, "")) != self._value:
-            self._value, self._since, self._renewed = value, monotonic, self._value is not None
+            self._renewed = self._value is not None
+            self._value = value
+            self._since = monotonic
             arrived = self._renewed
         return HeartbeatAge(
             age=timedelta(seconds=monotonic - self._since),

@@ -21,7 +21,8 @@ def use_of_host(machine: MachineView, host: str, *, created: bool) -> str:
     `created` says that its CAPI Machine exists or is being created, which status records later. The other
     objects do not count: they leave the host alone, and two interrupted creates would block each other.
     """
-    meta, status = machine.metadata, machine.status
+    meta = machine.metadata
+    status = machine.status
     if is_let_go(machine) and not created:
         return ""
     if has_copy(machine) or (status.reclaim is not None and status.reclaim.state is not None):
@@ -171,7 +172,8 @@ class Hosts:
         self._enqueue(self._sharing.put(key, host))
 
     def _index_kill_switch(self, key: str) -> None:
-        view, before = self._views.get(key), self._killed.get(key)
+        view = self._views.get(key)
+        before = self._killed.get(key)
         host = self._sharing.get(key) if view is not None and view.intent.kill_switch else None
         if host != before:
             self._killed.put(key, host)

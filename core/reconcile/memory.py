@@ -99,7 +99,9 @@ class Memory:
     def head_start_until(self, now: float, *, owner_waits: bool) -> float | None:
         """Return until when to leave the pods to the removal; None if there is no wait. Set `stops_work`."""
         if not owner_waits:
-            self.owner_waits_since, self.stops_work, self.pods_stopped_at = None, False, None
+            self.owner_waits_since = None
+            self.stops_work = False
+            self.pods_stopped_at = None
             return None
         if self.owner_waits_since is None:
             # The back-off of a graceful drain must not keep the owner waiting.
@@ -141,7 +143,8 @@ class Memory:
 
     def decided(self, decision: Decision) -> None:
         """Keep when the host is due back, because the write of the status may fail."""
-        self.return_deadline, self.late_at = decision.status.return_deadline, decision.late_at
+        self.return_deadline = decision.status.return_deadline
+        self.late_at = decision.late_at
         deleted = [it.uid for group in decision.groups for it in group.actions if _is_short_deletion(it)]
         self.forcing = frozenset(deleted) if deleted else _NO_PODS
 
@@ -160,9 +163,11 @@ class Memory:
 
     def remember(self, outcome: Outcome, now: datetime) -> bool:
         """Keep an outcome for the next observation. Return whether it calls for another reconcile at once."""
-        failed, before = outcome.failed, self.failure
+        failed = outcome.failed
+        before = self.failure
         blocked = tuple(sorted(outcome.blocked, key=lambda entry: entry.uid))
-        changed, self.blocked = blocked != self.blocked, blocked
+        changed = blocked != self.blocked
+        self.blocked = blocked
         if outcome.evicted:
             self.evicted |= outcome.evicted
             self.forced |= self.forcing & outcome.evicted

@@ -88,7 +88,8 @@ class Outcome:
 
     def add(self, group: act.Group, errors: Iterable[BaseException | None]) -> bool:
         """Record how each action of a group has ended. Return whether the next group may start."""
-        failed, outdated = None, False
+        failed = None
+        outdated = False
         for error in errors:
             if isinstance(error, StepFailed):
                 failed = failed or error

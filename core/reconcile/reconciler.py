@@ -128,7 +128,8 @@ class Reconciler:
         if way.needs_proof(context):
             obs = await self.observer.confirm(context.obs, [Part.MACHINE])
             context = way.context_of(obs, self.clock.now(), self.policy)
-        node, followed = node_to_stop(context), memory.stops_work
+        node = node_to_stop(context)
+        followed = memory.stops_work
         until = memory.head_start_until(self.clock.monotonic(), owner_waits=node is not None)
         if until is not None:
             return Result(Progress.WAITING, at=(until,))
@@ -189,7 +190,8 @@ class Reconciler:
 
         Return None while the slot allocator has not answered whether the machine may begin.
         """
-        obs, unread = self._observe(view, memory), False
+        obs = self._observe(view, memory)
+        unread = False
         for _ in range(_CONFIRMATIONS):
             now = self.clock.now()
             decision = self.decide(obs, now, self.policy)
@@ -210,7 +212,8 @@ class Reconciler:
         if stage is not Stage.PROVISIONING:
             self.hosts.release(view.metadata.key)
         elif taken := self.hosts.claim(view.metadata.key):
-            stage, decision = None, self.decide(attrs.evolve(obs, host_taken=taken), now, self.policy)
+            stage = None
+            decision = self.decide(attrs.evolve(obs, host_taken=taken), now, self.policy)
         if stage is None:
             self.slots.settled(view.metadata.key, decision.status)
             return decision

@@ -50,7 +50,8 @@ class Repeats:
     def wrote(self, now: float, *, undone: bool) -> None:
         """Record a successful write. `undone`: it repeats the last one."""
         before = self.times if now - self.at < _FORGOTTEN else 0
-        self.times, self.at = before + 1 if undone else 0, now
+        self.times = before + 1 if undone else 0
+        self.at = now
 
 
 def changes_of(action: NodeWrite, node: NodeView) -> Changes:
@@ -70,14 +71,17 @@ def changes_of(action: NodeWrite, node: NodeView) -> Changes:
             labels = act.differing(node.labels, action.labels)
             annotations = act.differing(node.annotations, action.annotations)
         case act.ChangeNode():
-            taints, cordoned = action.taints, action.cordoned
-            labels, annotations = action.labels, action.annotations
+            taints = action.taints
+            cordoned = action.cordoned
+            labels = action.labels
+            annotations = action.annotations
     changes = {("label", key): value for key, value in labels.items()}
     changes |= {("annotation", key): value for key, value in annotations.items()}
     if cordoned is not None:
         changes["cordon", ""] = "true" if cordoned else None
     if taints is not None:
-        old, new = _values(node.taints), _values(taints)
+        old = _values(node.taints)
+        new = _values(taints)
         changes |= {("taint", key): new.get(key) for key in old | new if old.get(key) != new.get(key)}
     return changes
 
@@ -103,14 +107,16 @@ class NodeHistory:
 
     def waits_until(self, action: NodeWrite, changes: Changes, now: float, *, urgent: bool) -> float | None:
         """Return until when an action has to wait, and begin to report that; None to perform it now."""
-        keys, longest = _purpose(changes), _LONGEST_IF_URGENT if urgent else _LONGEST
+        keys = _purpose(changes)
+        longest = _LONGEST_IF_URGENT if urgent else _LONGEST
         if not keys or not all(self._is_undone(key, changes) for key in keys):
             return None
         if (due := min(self._repeats.get((key, urgent), Repeats()).due(now, longest) for key in keys)) <= now:
             return None
         if self.report(now, urgent=urgent) is None:
             self._report = StepFailed(action, "Undone", _message(keys), retry_after=due - now)
-            self._report_is_urgent, self._report_until = urgent, due
+            self._report_is_urgent = urgent
+            self._report_until = due
         self._report_until = max(self._report_until, due + _CALM)
         return due
 

@@ -47,7 +47,8 @@ def urgency_of(
         released: whether Cluster API is freeing the host, so that only the clean-up is left.
         provider: its provider.
     """
-    status, intent = machine.status, machine.intent
+    status = machine.status
+    intent = machine.intent
     shown = created or (node is not None and way_of(machine).shows_loan(machine, node))
     exists = shown or is_lent(status) or status.shutdown is not None
     asked = exists and (intent.kill_switch or reclaims.is_requested(machine, node))

@@ -50,7 +50,8 @@ def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
     Args:
         schedule: a whole object with a valid spec.
     """
-    spec, annotations = schedule["spec"], schedule["metadata"].get("annotations") or {}
+    spec = schedule["spec"]
+    annotations = schedule["metadata"].get("annotations") or {}
     days = {}
     for field, text in ((VALID_THROUGH, spec.get("validThrough")), (_DAYS, annotations.get(CALENDAR_DAYS))):
         with contextlib.suppress(ValueError):  # no schema checks an annotation

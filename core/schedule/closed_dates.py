@@ -55,7 +55,8 @@ def _overrides(spec: ScheduleSpec) -> Iterator[tuple[str, str, Days, tuple[int, 
 
 def _advice(spec: ScheduleSpec, line: Line, day: int, start: int, end: int) -> str | None:
     """Return the advice if the schedule is active between these seconds of a day; else None."""
-    start, end = day * DAY + start, day * DAY + end
+    start = day * DAY + start
+    end = day * DAY + end
     if start >= end:
         return None
     edge = line.after(start)

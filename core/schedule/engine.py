@@ -88,7 +88,8 @@ class Schedule:
 
     def intervals(self, start: datetime, end: datetime) -> Iterator[Interval]:
         """Return the active intervals in order, clipped to `start` and `end`; none if `end` is not later."""
-        first, last = _seconds(start, "start"), _seconds(end, "end")
+        first = _seconds(start, "start")
+        last = _seconds(end, "end")
         # Round the end up to a whole second, so that its fraction is included.
         last += (end - _EPOCH) > last * _SECOND
         return self._intervals(first, last, max(start, _FIRST), min(end, _LAST))
@@ -128,7 +129,8 @@ class Schedule:
             stop = end if transition is None else min(transition, end)
             if state:
                 yield start, stop
-            start, state = stop, not state
+            start = stop
+            state = not state
 
     def _next_into(self, at: datetime, *, wanted: bool) -> datetime | None:
         second = _seconds(at)

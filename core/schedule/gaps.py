@@ -25,7 +25,8 @@ def short_gaps(spec: ScheduleSpec, line: Line) -> list[tuple[str, str, str]]:
     usual = attrs.evolve(spec, holidays=(), overrides=(), valid_from=None, valid_through=None)
     found = [_advice(usual, *gap) for gap in islice(_gaps(line_for(usual), 0, WEEK), _GAPS)]
     if dates := [days_of(text) for override in spec.overrides for text in override.dates]:
-        first, last = min(dates).first - 1, max(days.last for days in dates) + 2
+        first = min(dates).first - 1
+        last = max(days.last for days in dates) + 2
         found += [_advice(spec, *gap) for gap in islice(_gaps(line, first * DAY, last * DAY), _GAPS)]
     return sorted({advice[0]: advice for advice in found}.values())
 

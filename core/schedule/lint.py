@@ -223,7 +223,8 @@ def _folds(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[A
                 f"and changes again at the second {format_clock(edge)}"
             )
             yield Advice(_base_field(checked), format_day(edge // DAY), text)
-        cut, before = following, after
+        cut = following
+        before = after
 
 
 def _base_field(checked: ScheduleSpec) -> str:

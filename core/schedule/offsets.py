@@ -47,7 +47,8 @@ class Offsets:
 
     def _read(self, start: int) -> tuple[list[int], list[int]]:
         offset = self._offset(start)
-        starts, offsets = [start], [offset]
+        starts = [start]
+        offsets = [offset]
         for sample in range(start, start + _BLOCK, _STEP):
             after = self._offset(sample + _STEP)
             if after != offset:

@@ -80,7 +80,8 @@ def _usual_days(spec: ScheduleSpec) -> SevenDays:
 
 def segment_of(window: OverrideWindow) -> tuple[int, int]:
     """Return start and end in seconds after midnight. An end that is not later is on the next day."""
-    start, end = grammar.seconds(window.start) + DAY * window.start_day, grammar.seconds(window.end)
+    start = grammar.seconds(window.start) + DAY * window.start_day
+    end = grammar.seconds(window.end)
     return start, end if end > start else end + DAY
 
 

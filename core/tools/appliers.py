@@ -101,7 +101,8 @@ def evidence_annotation(machine: Mapping[str, Any], change: FieldChange) -> dict
 
     The change takes the field from their managers, so the next command could not warn without the record.
     """
-    before, differs = _records(machine), value_at(machine, *change.path) != change.value
+    before = _records(machine)
+    differs = value_at(machine, *change.path) != change.value
     found = _applied(machine, change) if differs else _recorded(machine, change)
     after = {field: record for field, record in {**before, change.field: found}.items() if record}
     return {} if after == before else {REPLACED_VALUES: json.dumps(after) if after else None}

@@ -185,8 +185,12 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
     """Explain one machine from everything that was read about it; TypeError when `now` is naive."""
     now = require_aware(now)
     context = way_of(obs.machine).context_of(obs, now, DEFAULT_POLICY)
-    status, meta, schedule = obs.machine.status, obs.machine.metadata, obs.machine.intent.schedule
-    spot, node, spec = status.spot_schedule, obs.machine.intent.node_name, obs.machine.spec
+    status = obs.machine.status
+    meta = obs.machine.metadata
+    schedule = obs.machine.intent.schedule
+    spot = status.spot_schedule
+    node = obs.machine.intent.node_name
+    spec = obs.machine.spec
     triggers = spec.triggers if spec is not None else ()
     return Explanation(
         machine=meta.key,
@@ -260,7 +264,8 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
         raise InvalidSpec("machine", machine, error.remedy) from error
     world = _world(attrs.evolve(fleet, machines=fleet.sharing_host(found)), require_aware(at), stored=stored)
     killer = killed_by(found.view, [each.view for each in fleet.machines])
-    explanation, schedule = _placed(world, found.key, killer, stored=stored), found.view.intent.schedule
+    explanation = _placed(world, found.key, killer, stored=stored)
+    schedule = found.view.intent.schedule
     if schedule is None or found.provider_key not in world.providers:
         return explanation
     members = world.providers.members(found.view.metadata.namespace)
@@ -369,7 +374,8 @@ def _without_node(found: Explanation) -> Explanation:
 def _advance_hold(world: World, key: str, *, stored: bool) -> datetime | None:
     """Return when a window ends the machine's hold. Release the hold if the computed answers say it has."""
     place = world.places[key]
-    machine, provider = place.fake.machine, place.provider
+    machine = place.fake.machine
+    provider = place.provider
     hold = machine.status.reclaim
     if hold is None or not held(hold) or machine.intent.rejoin is not Rejoin.NEXT_WINDOW:
         return None

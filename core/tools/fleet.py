@@ -185,7 +185,8 @@ class Machine:
     def with_pauses(self, pauses: Pauses) -> "Machine":
         """Return the machine with its Cluster and Machine. For one that was not read, the status counts."""
         require("pauses", pauses, Pauses, "a Pauses")
-        namespace, lent = self.view.metadata.namespace, self.view.status.machine_ref
+        namespace = self.view.metadata.namespace
+        lent = self.view.status.machine_ref
         cluster = pauses.clusters.get((namespace, self.view.intent.cluster_name))
         paused = lent is not None and pauses.machines.get((namespace, lent.name), self.machine_paused)
         if paused is None and cluster is not None:
@@ -364,7 +365,8 @@ class _Reader:
 
     def _add(self, document: Document) -> None:
         body = document.body
-        kind, api_version = body.get("kind"), body.get("apiVersion")
+        kind = body.get("kind")
+        api_version = body.get("apiVersion")
         if not isinstance(kind, str) or not isinstance(api_version, str):
             field = "apiVersion" if not isinstance(api_version, str) else "kind"
             remedy = "every document needs apiVersion and kind"
@@ -389,8 +391,11 @@ class _Reader:
             self._accept(document, kind, api_version)
 
     def _accept(self, document: Document, kind: str, api_version: str) -> None:
-        body, origin, meta = document.body, document.origin, document.body["metadata"]
-        namespace, name = meta.get("namespace") or DEFAULT_NAMESPACE, meta["name"]
+        body = document.body
+        origin = document.origin
+        meta = document.body["metadata"]
+        namespace = meta.get("namespace") or DEFAULT_NAMESPACE
+        name = meta["name"]
         if (before := self.seen.get((kind, namespace, name))) is not None:
             where = (
                 f"{before.file}:{before.line_of('metadata.name')}" if before.file else "an earlier document"

@@ -86,7 +86,8 @@ def last_write(fleet: Fleet) -> datetime | None:
 
 def history_of(machine: MachineView, at: datetime | None, outage: Unseen | None = None) -> MachineHistory:
     """Return the history of one machine. It includes the time since the last write of the status."""
-    meta, record = machine.metadata, machine.status.record
+    meta = machine.metadata
+    record = machine.status.record
     if record is None or at is None or not is_sound(record):
         return MachineHistory(machine=meta.key, labels=meta.labels)
     now = at.replace(microsecond=0)
@@ -152,7 +153,8 @@ def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[Che
         if is_sound(record) and not state_of(record).is_offered and now - last.end < _RECENT:
             lost.append((fault_reasons(last)[0], machine.metadata.key))
     for reason, found in grouped(lost, lambda each: each[0]).items():
-        keys, row = tuple(key for _, key in found), reasons.row_of(reason)
+        keys = tuple(key for _, key in found)
+        row = reasons.row_of(reason)
         whose = "its" if len(keys) == 1 else "their"
         message = f"{listed(keys)} lost {whose} last window to {reason}: {row.meaning}"
         yield CheckResult(

@@ -89,7 +89,8 @@ def has_pods_while_closed(machine: MachineView) -> bool:
 
 def node_for_request(machine: MachineView) -> tuple[str, str]:
     """Return name and uid of the Node for a reclaim request, or raise FivespotError if it had no effect."""
-    meta, node = machine.metadata, machine.intent.node_name
+    meta = machine.metadata
+    node = machine.intent.node_name
     ready = condition(machine.status.conditions, reasons.READY)
     if not node:
         return node_to_ask(machine)
@@ -131,7 +132,8 @@ def closed_node_notes(
     opened: set[str] = set()
     keys = set(map(name_of, machines))
     for machine in filter(plain_node, machines):
-        name, secret = plain_node(machine), secret_of(machine)
+        name = plain_node(machine)
+        secret = secret_of(machine)
         if seen is None or secret:
             if _closes(machine):
                 closed.setdefault(secret, set()).add(name)
@@ -167,7 +169,8 @@ def propagation(machine: Mapping[str, Any]) -> Literal["Background", "Orphan"]:
 
 def kinds_that_stay(machine: Mapping[str, Any]) -> list[tuple[str, str]]:
     """Return group and kind of the objects that outlive the machine. They have its name."""
-    spec, status = part(machine, "spec"), part(machine, "status")
+    spec = part(machine, "spec")
+    status = part(machine, "status")
     refs = [part(status, f"{it}Ref") or part(spec, f"{it}Spec") for it in ("bootstrap", "infrastructure")]
     kinds = [(group_of(text_of(ref, "apiVersion")), text_of(ref, "kind")) for ref in refs if ref.get("kind")]
     return [*kinds, (CAPI_GROUP, CAPI_MACHINE_KIND)] if propagation(machine) == "Orphan" else []
@@ -220,7 +223,8 @@ def reset_warning(machine: Mapping[str, Any]) -> str:
 
     Without its ScheduledMachine, no next join resets the host, and no condition reports a missed reset.
     """
-    spec, status = part(machine, "spec"), part(machine, "status")
+    spec = part(machine, "spec")
+    status = part(machine, "status")
     kind = text_of(part(spec, "bootstrapSpec"), "kind")
     reset, ready = (condition_in(status, each) for each in (reasons.HOST_RESET, reasons.READY))
     if reset.get("status") == "False":
@@ -240,7 +244,8 @@ def what_stays(machine: Mapping[str, Any], *, open_nodes: bool = False) -> str:
             return f"Node {name}" + (", drained and then opened" if _closes(machine) else "")
         return f"Node {name}, " + ("drained and closed" if _closes(machine) else "as it is, and maybe open")
     status = machine.get("status") or {}
-    capi, node = status.get("machineRef"), status.get("nodeRef")
+    capi = status.get("machineRef")
+    node = status.get("nodeRef")
     if machine["metadata"].get("deletionTimestamp"):
         return "nothing, unless its earlier deletion had --cascade=orphan"
     if not capi:
@@ -257,7 +262,8 @@ def returns_by_itself(machine: MachineView) -> bool:
 
 def owner_rule(machine: MachineView, now: datetime) -> str:
     """Return how the owner keeps a Node closed despite an override or a release; empty if nothing does."""
-    need, hold = stored_need(machine, now), reclaimed(machine)
+    need = stored_need(machine, now)
+    hold = reclaimed(machine)
     if hold is None or not ends_of_hold(machine, hold.reason).keeping:
         return need.after_release
     return f"the Node opens only {hold.ends}" + (f"; {need.presence.message}" if need.presence else "")

@@ -44,8 +44,10 @@ def loss_warning(body: Mapping[str, Any]) -> str:
 
     Fields that the API server or the controller writes again are no loss.
     """
-    metadata, spec = part(body, "metadata"), part(body, "spec")
-    lost, remedy = [], "check the output before you apply it"
+    metadata = part(body, "metadata")
+    spec = part(body, "spec")
+    lost = []
+    remedy = "check the output before you apply it"
     if _is_prometheus(body):
         lost = [f"spec.{key}" for key in CREDENTIAL_FIELDS if spec.get(key)]
         remedy = "give the provider the flags below"
@@ -81,7 +83,8 @@ def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str
     """
     if not _is_prometheus(body):
         return body, ""
-    flags, metadata = decode_valid(body["spec"], PrometheusSpec).flags(), body["metadata"]
+    flags = decode_valid(body["spec"], PrometheusSpec).flags()
+    metadata = body["metadata"]
     spec = {key: value for key, value in body["spec"].items() if key not in CREDENTIAL_FIELDS}
     name = "/".join(filter(None, (metadata.get("namespace"), metadata["name"])))
     note = f"{PROMETHEUS.name} {name}: start `5spot provider run` with {flags}" if flags else ""
@@ -89,7 +92,8 @@ def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str
 
 
 def _split(body: Mapping[str, Any], origin: Origin) -> Iterator[Document]:
-    metadata, spec = part(body, "metadata"), part(body, "spec")
+    metadata = part(body, "metadata")
+    spec = part(body, "spec")
     window = dict(part(spec, "schedule"))
     # This switch was the machine's: it disabled the machine, whatever the hours were.
     enabled = window.pop("enabled", True)

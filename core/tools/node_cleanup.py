@@ -57,7 +57,8 @@ def cleanup_of(
     node = read_node(document)
     if is_of_cluster_api(node):
         return None
-    consent, claim = node.labels.get(names.CONSENT), node.annotations.get(names.CLAIMED_BY, "")
+    consent = node.labels.get(names.CONSENT)
+    claim = node.annotations.get(names.CLAIMED_BY, "")
     if namespace not in (None, consent or claim.partition("/")[0]):
         return None
     cleanup = _without_ours(document, node)

@@ -46,7 +46,8 @@ def provider_tree(root: ScheduleReference, members: Members, now: datetime) -> B
     listed: set[tuple[str, bool]] = set()
 
     def branch(reference: ScheduleReference, depth: int, *, decides: bool) -> Branch:
-        node, logic = _alone(reference, members, decides=decides), members.logic(reference)
+        node = _alone(reference, members, decides=decides)
+        logic = members.logic(reference)
         if not isinstance(logic, Composite):
             return node
         repeated = (node.provider, decides) in listed
@@ -64,7 +65,8 @@ def provider_tree(root: ScheduleReference, members: Members, now: datetime) -> B
 
 def _alone(reference: ScheduleReference, members: Members, *, decides: bool) -> Branch:
     seen = members.seen(reference)
-    verdict, view = verdict_of(seen, reference), value_of(seen)
+    verdict = verdict_of(seen, reference)
+    view = value_of(seen)
     ready = condition(stored_status(view.status).conditions, reasons.READY) if view is not None else None
     why = (ready and ready.message) or "" if verdict.resolved else verdict.message
     return Branch(provider=reference.label, active=verdict.active, why=why, decides=decides)

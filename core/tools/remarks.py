@@ -104,7 +104,9 @@ def meaning_of(reason: str) -> str:
 
 def remark_on(machine: MachineView, reason: str, message: str) -> MachineMessage:
     """Return a remark whose summary has the fields in which the causes of this reason differ."""
-    status, intent, summary = machine.status, machine.intent, meaning_of(reason)
+    status = machine.status
+    intent = machine.intent
+    summary = meaning_of(reason)
     if reason in _OF_RECLAIM and status.reclaim is not None and status.reclaim.reason:
         summary += f": {status.reclaim.reason}"
     elif reason in _OF_REMOVAL and (scheduled := condition(status.conditions, reasons.SCHEDULED)):

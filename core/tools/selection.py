@@ -52,7 +52,8 @@ class Selection:
         Raises:
             UnknownMachine: no machine has one of the names.
         """
-        scope, wanted = self.scope(), parse_selector(self.selector) if self.selector else []
+        scope = self.scope()
+        wanted = parse_selector(self.selector) if self.selector else []
         named = {machine.key for name in self.full_names() for machine in _called(fleet, name)}
         machines = tuple(
             machine

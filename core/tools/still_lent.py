@@ -24,9 +24,11 @@ def still_lent(machines: Iterable[MachineView], nodes: Mapping[str, NodeView] | 
         machines: of both ways.
         nodes: by name, at least those of the controller's own cluster that consent; None if they are unknown.
     """
-    warnings, joined = set(), []
+    warnings = set()
+    joined = []
     for machine in machines:
-        name, intent = machine.intent.node_name, machine.intent
+        name = machine.intent.node_name
+        intent = machine.intent
         if not name:
             joined += [machine.metadata.key] if is_lent(machine.status) else []
             continue

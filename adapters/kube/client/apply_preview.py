@@ -70,7 +70,9 @@ async def preview_apply(
     `old` has the objects of the namespaces in `scopes`, where None means all namespaces. A document of
     another namespace gets no dry run.
     """
-    found, stored, ours = Preview(), stored_objects(old), filter(_is_ours, documents)
+    found = Preview()
+    stored = stored_objects(old)
+    ours = filter(_is_ours, documents)
     due = (it for it in ours if None in scopes or it.body["metadata"]["namespace"] in scopes)
     unsupported = "a sandbox has no dry run" if await sandbox_time(gateway) else ""
     # One missing permission must not cause a refused request for each machine of a large fleet.
@@ -78,7 +80,8 @@ async def preview_apply(
 
     async def ask(document: Document) -> str:
         """Record the answer. Return why it is a guess; empty if it is none."""
-        label, manifest = object_label(document.body), as_manifest(document.body)
+        label = object_label(document.body)
+        manifest = as_manifest(document.body)
         before = stored[label]() if label in stored else None
         last = before and last_applied(before)
         if before is not None and not flags.server_side:
@@ -112,7 +115,8 @@ async def preview_apply(
 
 def _is_ours(document: Document) -> bool:
     """Return whether a document names a machine or a provider. `Fleet` reports those without a name."""
-    body, meta = document.body, document.body.get("metadata")
+    body = document.body
+    meta = document.body.get("metadata")
     return (
         str(body.get("apiVersion")).partition("/")[0] in (MACHINE_GROUP, PROVIDER_GROUP)
         and isinstance(meta, Mapping)

@@ -114,7 +114,8 @@ async def patch_machine(
 
     `stored` is the object as it was read. `patch` is a merge patch that has the change, and may have more.
     """
-    meta, patch = machine.metadata, patch or change.patch
+    meta = machine.metadata
+    patch = patch or change.patch
     if needs_ownership(stored, change):
         named = {"metadata": {"namespace": meta.namespace, "name": meta.name, "uid": meta.uid}}
         await gateway.own_fields(MACHINES, merged(change.patch, named), change.manager)
@@ -144,7 +145,8 @@ async def _get(gateway: Gateway, key: str, *, by_patch: bool) -> Object:
 def _machines(
     documents: Iterable[Object], allowed: AllowedGroups, seen: Callable[[Object], None] | None = None
 ) -> Fleet:
-    machines, problems = [], []
+    machines = []
+    problems = []
     for body in documents:
         if seen is not None:
             seen(body)
@@ -163,7 +165,8 @@ def _machines(
 def _used_kinds(machines: list[Machine], composites: list[Provider] | Forbidden) -> set[str]:
     """Return the kinds of the machines' providers, and of the members of their composites."""
     unvisited = {} if isinstance(composites, Forbidden) else {one.key: one for one in composites}
-    kinds, due = set(), [key for machine in machines if (key := machine.provider_key)]
+    kinds = set()
+    due = [key for machine in machines if (key := machine.provider_key)]
     while due:
         key = due.pop()
         kinds.add(key[0])

@@ -71,7 +71,8 @@ class Frames:
         *whole, rest = chunk.split(b"\n")
         if whole:
             whole[0] = b"".join((*self._pieces, whole[0]))
-            self._pieces, self._held = [], 0
+            self._pieces = []
+            self._held = 0
         if rest:
             # Join the pieces only when the line is complete, because a large object arrives in many chunks.
             self._pieces.append(rest)

@@ -137,7 +137,8 @@ class Gateway(Operations):
         Raises:
             NoCluster: there is no kubeconfig, or it cannot be used.
         """
-        path, pod = str(kubeconfig) if kubeconfig else None, in_cluster(service_account)
+        path = str(kubeconfig) if kubeconfig else None
+        pod = in_cluster(service_account)
         first = find_context(path, ContextChoice(context, acting_as, groups), pod)
         # `kubectl config use-context` must not lead a running command to another cluster.
         same = ContextChoice(first.name, acting_as, groups)
@@ -278,7 +279,8 @@ class _Connection:
     """The HTTP session for one set of credentials. `allow_local` is False for a tenant's servers."""
 
     def __init__(self, credentials: Credentials, *, allow_local: bool = True) -> None:
-        self.credentials, self.allow_local = credentials, allow_local
+        self.credentials = credentials
+        self.allow_local = allow_local
         context = credentials.context
         self.base = context.server.rstrip("/")  # the server's own URL may have a path, too
         # With a proxy, this process connects only to the proxy. The operator chose it, so it may be local.
@@ -355,7 +357,8 @@ class _Authorized:
     """
 
     def __init__(self, scheme: str, token: Token) -> None:
-        self._scheme, self._token = scheme, token
+        self._scheme = scheme
+        self._token = token
 
     async def __call__(
         self, request: aiohttp.ClientRequest, handler: aiohttp.ClientHandlerType

@@ -19,7 +19,8 @@ async def hedged(attempt: Callable[[], Coroutine[Any, Any, T]]) -> T:
     tasks = [asyncio.create_task(attempt())]
     try:
         while True:
-            first, latest = tasks[0], tasks[-1]
+            first = tasks[0]
+            latest = tasks[-1]
             await asyncio.wait({first, latest}, timeout=HEDGE_AFTER, return_when=asyncio.FIRST_COMPLETED)
             if first.done() or latest.done():
                 return tasks.pop(0 if first.done() else -1).result()

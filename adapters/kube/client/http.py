@@ -142,7 +142,8 @@ class Transport:
             ApiError: the server answered with an error, or not at all.
         """
         now = asyncio.get_running_loop().time
-        begun, tries = now(), 0
+        begun = now()
+        tries = 0
         while True:
             tries += 1
             try:
@@ -269,7 +270,8 @@ class Transport:
         return await hedged(attempt)
 
     async def _whole(self, response: aiohttp.ClientResponse) -> bytes:
-        pieces, size = [], 0
+        pieces = []
+        size = 0
         async for piece in response.content.iter_any():
             size += len(piece)
             if size > self._bound:

@@ -34,8 +34,10 @@ class InFlight:
     @asynccontextmanager
     async def slot(self, request: ApiRequest) -> AsyncIterator[None]:
         """Wait for a slot, and hold it during the block."""
-        flow, loop = (request.namespace, request.verb == "create"), asyncio.get_running_loop()
-        admitted, timer = loop.create_future(), None
+        flow = (request.namespace, request.verb == "create")
+        loop = asyncio.get_running_loop()
+        admitted = loop.create_future()
+        timer = None
         if self._slow_after is not None and request.writes:
             timer = loop.call_later(self._slow_after, self._step_aside, flow, admitted)
         self._waiting.setdefault(flow, deque()).append(admitted)

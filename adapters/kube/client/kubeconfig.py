@@ -192,7 +192,8 @@ def _check_server(where: str, server: object, *, allow_local: bool) -> None:
     remedy = "write an address such as https://api.example.com:6443"
     try:
         parts = urlsplit(_text(where, server))
-        host, _ = parts.hostname, parts.port
+        host = parts.hostname
+        _ = parts.port
     except ValueError as error:
         raise KubeconfigRejected(where, remedy) from error
     if parts.scheme != "https":

@@ -227,7 +227,8 @@ class Operations:
         Raises:
             Conflict: the object has another resourceVersion.
         """
-        target, query = (resource, namespace, name, subresource), {"fieldManager": field_manager}
+        target = (resource, namespace, name, subresource)
+        query = {"fieldManager": field_manager}
         return await self._patch(target, query, body, "application/merge-patch+json")
 
     async def own_fields(self, resource: Resource, body: Mapping[str, Any], field_manager: str) -> Object:
@@ -262,7 +263,8 @@ class Operations:
     ) -> None:
         """Set one condition of a built-in kind, and keep the others. The server refuses another uid."""
         body = {"metadata": {"uid": uid}, "status": {"conditions": [condition]}}
-        target, query = (resource, namespace, name, "status"), {"fieldManager": FIELD_MANAGER}
+        target = (resource, namespace, name, "status")
+        query = {"fieldManager": FIELD_MANAGER}
         await self._patch(target, query, body, "application/strategic-merge-patch+json")
 
     async def json_patch(
@@ -279,7 +281,8 @@ class Operations:
             Conflict: a `test` fails, or another operation does not apply to the object as it is.
             Invalid: the patched object would be invalid.
         """
-        target, query = (resource, namespace, name, subresource), {"fieldManager": FIELD_MANAGER}
+        target = (resource, namespace, name, subresource)
+        query = {"fieldManager": FIELD_MANAGER}
         try:
             return await self._patch(target, query, operations, "application/json-patch+json")
         except Invalid as error:

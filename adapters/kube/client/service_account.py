@@ -28,8 +28,10 @@ class InCluster:
 
 def in_cluster(folder: Path = SERVICE_ACCOUNT) -> InCluster | None:
     """Return the pod's own access; None outside a pod, and in a pod without a ServiceAccount token."""
-    host, port = os.environ.get("KUBERNETES_SERVICE_HOST"), os.environ.get("KUBERNETES_SERVICE_PORT")
-    token, authority = folder / "token", folder / "ca.crt"
+    host = os.environ.get("KUBERNETES_SERVICE_HOST")
+    port = os.environ.get("KUBERNETES_SERVICE_PORT")
+    token = folder / "token"
+    authority = folder / "ca.crt"
     if not host or not port or not token.is_file():
         return None
     cluster = {"server": f"https://{f'[{host}]' if ':' in host else host}:{port}"}

@@ -20,7 +20,8 @@ class SocksConnector(aiohttp.BaseConnector):
 
     def __init__(self, proxy: str, *, tls: ssl.SSLContext | bool, **options: Any) -> None:
         super().__init__(**options)
-        self._proxy, self._tls = proxy, tls
+        self._proxy = proxy
+        self._tls = tls
 
     async def _create_connection(
         self, req: aiohttp.ClientRequest, traces: object, timeout: aiohttp.ClientTimeout

@@ -147,7 +147,8 @@ def role_stream(machine: MachineView, role: Role) -> WatchSpec[Any] | None:
 
 def dependent_stream(machine: MachineView, role: Role) -> WatchSpec[Known[DependentView]] | None:
     """Return the stream of a machine's bootstrap or infrastructure kind: from its status, else its spec."""
-    status, spec = machine.status, machine.spec
+    status = machine.status
+    spec = machine.spec
     recorded = status.bootstrap_ref if role is Role.BOOTSTRAP else status.infrastructure_ref
     if recorded is not None and recorded.kind:
         return _labelled(recorded.api_version, recorded.kind)

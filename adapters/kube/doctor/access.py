@@ -60,7 +60,8 @@ async def identity(gateway: Gateway) -> str:
 async def _failed_step(server: str, error: Unavailable) -> CheckResult:
     """Find the step at which a server cannot be reached: DNS, TCP, TLS or HTTP."""
     parts = urlsplit(server)
-    host, port = parts.hostname or "", parts.port or _HTTPS
+    host = parts.hostname or ""
+    port = parts.port or _HTTPS
     try:
         await asyncio.get_running_loop().getaddrinfo(host, port, type=socket.SOCK_STREAM)
     except (OSError, UnicodeError):  # UnicodeError: the name is invalid

@@ -254,7 +254,8 @@ class Examination(InstallationCheck):
         """Read the providers of the machines, with one list request for each kind."""
         wanted: dict[WatchSpec[Any], list[checks.ProviderKey]] = {}
         for machine in machines:
-            stream, reference = provider_stream(machine), machine.intent.schedule
+            stream = provider_stream(machine)
+            reference = machine.intent.schedule
             if stream is not None and reference is not None:
                 wanted.setdefault(stream, []).append((machine.metadata.namespace, reference))
         providers: dict[checks.ProviderKey, Known[ProviderView]] = {}

@@ -49,7 +49,8 @@ async def read_obstacles_and_owners(
 async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pauses, list[CheckResult]]:
     """Return the Clusters and Machines in the machines' namespaces, and a warning for an unreadable kind."""
     views = [each.view for each in machines if not each.view.intent.node_name]
-    pauses, unread = Pauses(), {}
+    pauses = Pauses()
+    unread = {}
     lent = [each for each in views if is_lent(each.status)]
     for kind, label, users in (("Cluster", None, views), ("Machine", MACHINE_LABEL, lent)):
         for namespace in sorted({each.metadata.namespace for each in users}):

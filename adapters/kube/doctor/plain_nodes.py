@@ -55,7 +55,8 @@ async def lacks_agent_pods(gateway: Gateway) -> bool:
 async def own_pods(gateway: Gateway, namespace: str, *, movable: bool) -> list[CheckResult]:
     """Check that no pod of 5-Spot in its `namespace` is on a Node that consents."""
     try:
-        pods, nodes = await gateway.list(PODS, namespace), await gateway.list(NODES, label_selector=CONSENT)
+        pods = await gateway.list(PODS, namespace)
+        nodes = await gateway.list(NODES, label_selector=CONSENT)
     except ApiError as error:
         return [unread("pods of 5-Spot", error)]
     return plain_nodes.own_pods(pods.each(), nodes.each(), movable=movable)

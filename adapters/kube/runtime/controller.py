@@ -77,7 +77,8 @@ class WorkerLoop:
     events: EventRecorder = attrs.field(init=False)
 
     def __attrs_post_init__(self) -> None:
-        clock, metrics = self._clock, self._metrics
+        clock = self._clock
+        metrics = self._metrics
         waited = functools.partial(metrics.waited, self._name)
         self._queue = WorkQueue(clock, urgency=self._urgency, tenant=namespace_of, waited=waited)
         self.events = EventRecorder(
@@ -160,7 +161,8 @@ class WorkerLoop:
         """Reconcile a key once. Turn an exception into a result."""
         if key not in self._keys:
             return Result()
-        begun, urgent = self._clock.monotonic(), least is Urgency.NOW or self._urgency(key) is Urgency.NOW
+        begun = self._clock.monotonic()
+        urgent = least is Urgency.NOW or self._urgency(key) is Urgency.NOW
         try:
             if urgent:
                 with self._gateway.gate.urgent():

@@ -147,7 +147,8 @@ def _describe(process: Process, component: str, elector: Elector | None) -> None
     def leads(*labels: str) -> list[Sample]:
         return [Sample(labels, elector is None or elector.leads())]
 
-    text, metrics = "1 if this process leads its component.", process.metrics
+    text = "1 if this process leads its component."
+    metrics = process.metrics
     metrics.watch_part(
         component, ScrapedGauge("component_leader", text, ("component",), lambda: leads(component))
     )

@@ -89,7 +89,8 @@ class Queue(Generic[K]):
 
     def _leave_lane(self, key: K) -> None:
         """Remove a ready key, and move its tenant to the end of the lane."""
-        lane, tenant = self._lanes[self._ready.pop(key)], self._tenant(key)
+        lane = self._lanes[self._ready.pop(key)]
+        tenant = self._tenant(key)
         keys = lane.pop(tenant)
         del keys[key]
         if keys:

@@ -103,7 +103,8 @@ class EventRecorder:
         """Enqueue an Event about an object. `kubectl describe` finds it by the object's uid."""
         note = _cut(event.message, _NOTE_BYTES)
         said = _Said(uid=about.uid, type=event.severity.value, reason=event.reason, note=note)
-        now, at = self._clock.monotonic(), self._clock.now()
+        now = self._clock.monotonic()
+        at = self._clock.now()
         series = self._series.get(said)
         if series is None or now - series.last >= SERIES:
             self._sweep(now)
@@ -118,7 +119,8 @@ class EventRecorder:
                 at=at,
             )
         series.count += 1
-        series.last, series.at = now, at
+        series.last = now
+        series.at = at
         if series.waiting or (series.count > 1 and not self._repeats):
             return
         try:
@@ -194,7 +196,8 @@ class EventRecorder:
         series.stored = True
 
     def _body(self, series: _Series) -> Object:
-        said, about = series.said, series.about
+        said = series.said
+        about = series.about
         return {
             # The Events of a cluster-wide object are in this namespace (client-go).
             "metadata": {"name": series.name, "namespace": about.namespace or "default"},

@@ -183,7 +183,8 @@ class Reflector(Generic[V]):
         self._state.forget_deletions()
 
     async def _list(self) -> float:
-        was_served, brief = self._state.served, self._brief and not self.synced.is_set()
+        was_served = self._state.served
+        brief = self._brief and not self.synced.is_set()
         if not brief:
             self._state.listing()
         try:
@@ -206,7 +207,8 @@ class Reflector(Generic[V]):
     async def _watch(self, version: str) -> float:
         seconds = self._random.uniform(*self._lasting)
         begun = self._clock.monotonic()
-        delivered, error = False, None
+        delivered = False
+        error = None
         try:
             if self._interrupted and await self._went_back():
                 _LOG.warning(
@@ -238,7 +240,8 @@ class Reflector(Generic[V]):
         settled = lasted >= _SETTLED
         # Events followed by "too old" are no progress, so the back-off must not start again.
         if settled or (delivered and not isinstance(error, Gone | NotFound)):
-            self._failures, self._outdated = 0, False
+            self._failures = 0
+            self._outdated = False
         return self._delay_after(error)
 
     async def _went_back(self) -> bool:
@@ -250,7 +253,8 @@ class Reflector(Generic[V]):
         if isinstance(error, Gone | NotFound):
             self._count("gone")
             self._state.expired()
-            again, self._outdated = self._outdated, True
+            again = self._outdated
+            self._outdated = True
             delay = self._failed(error)
             # List at once after the first "too old". Pause for a server that always answers this.
             return delay if again else 0.0
@@ -270,7 +274,9 @@ class Reflector(Generic[V]):
         if self._state.unserved():
             _LOG.warning("%s", error, extra={"resource": self.resource.label})
             self._on_served_change(False)  # noqa: FBT003 - the callback's only argument
-        self.failing, self._failures, self._failing_since = None, 0, float("inf")
+        self.failing = None
+        self._failures = 0
+        self._failing_since = float("inf")
         self.synced.set()
         return RECHECK_INTERVAL * self._random.uniform(0.8, 1.2)
 
@@ -297,7 +303,9 @@ class Reflector(Generic[V]):
 
     def _alive(self) -> None:
         self._heard = self._clock.monotonic()
-        failed, self.failing, self._failing_since = self.failing is not None, None, float("inf")
+        failed = self.failing is not None
+        self.failing = None
+        self._failing_since = float("inf")
         if failed:
             self._on_failing()
 

@@ -116,7 +116,8 @@ class Watching(Generic[V]):
 
         If `items` raises, nothing changes.
         """
-        before, stamps = self.objects, self._stamps
+        before = self.objects
+        stamps = self._stamps
         after: dict[Key, V] = {}
         stamped: dict[Key, _Stamp] = {}
         written, deleted = (stamps, self._buried) if self.went_back(version) else self._overruled
@@ -139,8 +140,13 @@ class Watching(Generic[V]):
         }
         after.update({key: before[key] for key in ahead})
         stamped.update({key: stamps[key] for key in ahead})
-        self.objects, self._stamps, self.version, self.served = after, stamped, version, True
-        self._ahead, self._buried, self._reached = ahead, buried, version
+        self.objects = after
+        self._stamps = stamped
+        self.version = version
+        self.served = True
+        self._ahead = ahead
+        self._buried = buried
+        self._reached = version
         self._overruled = ({}, {})
         self._gone -= after.keys()
         changes = [
@@ -183,7 +189,8 @@ class Watching(Generic[V]):
         """Apply the answer to our own write. Return None if the cache does not change."""
         if not self.served or (key := key_of(item)) is None:
             return None
-        stamp, old = _stamp(item), self._stamps.get(key)
+        stamp = _stamp(item)
+        old = self._stamps.get(key)
         if old is not None and (older(stamp.version, old.version) or _same(old, stamp)):
             return None
         if self._is_buried(key, stamp):
@@ -216,14 +223,20 @@ class Watching(Generic[V]):
             Whether the kind counted as served before.
         """
         news = self.served
-        self.objects, self._stamps, self.version, self.served = {}, {}, None, False
+        self.objects = {}
+        self._stamps = {}
+        self.version = None
+        self.served = False
         self._by_token = ReverseIndex()
-        self._ahead, self._buried, self._reached = set(), {}, ""
+        self._ahead = set()
+        self._buried = {}
+        self._reached = ""
         self._gone.clear()
         return news
 
     def _seen(self, key: Key, item: Object) -> CacheChange[V] | None:
-        stamp, old = _stamp(item), self._stamps.get(key)
+        stamp = _stamp(item)
+        old = self._stamps.get(key)
         if self._is_buried(key, stamp):
             return None
         if old is not None:
@@ -236,7 +249,8 @@ class Watching(Generic[V]):
         return self._put(key, stamp, item)
 
     def _deleted(self, key: Key, item: Object) -> CacheChange[V] | None:
-        stamp, old = _stamp(item), self._stamps.get(key)
+        stamp = _stamp(item)
+        old = self._stamps.get(key)
         if self._is_buried(key, stamp):
             if self._buried[key].uid == stamp.uid:
                 del self._buried[key]
@@ -291,7 +305,8 @@ def version_of(item: Object) -> str:
 def _stamp(item: Object) -> _Stamp:
     metadata = item.get("metadata")
     found: dict[str, Any] = metadata if isinstance(metadata, dict) else {}
-    uid, version = found.get("uid"), found.get("resourceVersion")
+    uid = found.get("uid")
+    version = found.get("resourceVersion")
     # Save memory: other objects refer to this one by the same uid.
     return _Stamp(
         sys.intern(uid) if isinstance(uid, str) else "", version if isinstance(version, str) else ""

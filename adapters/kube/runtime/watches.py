@@ -228,7 +228,9 @@ class Watches:
             finally:
                 await cancel_and_wait(following, reporting)
             running.earlier |= reflector.last_known()
-            running.reflector, running.served, running.denied = None, not lost.is_set(), None
+            running.reflector = None
+            running.served = not lost.is_set()
+            running.denied = None
             self._report(stream, running)
             if math.isinf(reflector.age):
                 # Discovery names the kind, but no list has succeeded. Pause, so as not to flood the server.
@@ -279,12 +281,15 @@ class Watches:
         )
 
     def _check_reliability(self, stream: WatchSpec[Any], running: _Running) -> None:
-        reflector, before = running.reflector, running.denied
-        now, recovered = self._clock.monotonic(), False
+        reflector = running.reflector
+        before = running.denied
+        now = self._clock.monotonic()
+        recovered = False
         if reflector is None or reflector.failing is None:
             # A list that finds no change would wake no user.
             recovered = stream.perishable and now - running.failing_since >= UNRELIABLE_AFTER
-            running.denied, running.failing_since = None, math.inf
+            running.denied = None
+            running.failing_since = math.inf
         else:
             running.failing_since = now - reflector.failing_for
             if isinstance(reflector.failing, Forbidden) and reflector.failing_for >= UNRELIABLE_AFTER:
@@ -319,19 +324,26 @@ class Watches:
             try:
                 resource = await client.resolve(stream.group, stream.kind, stream.version)
             except KindNotServed as error:
-                wait, served, fault = _LOOK_AGAIN, False, error
+                wait = _LOOK_AGAIN
+                served = False
+                fault = error
             except ApiError as error:
                 # Does not say whether the kind is served.
-                wait, served, fault = _TRY_AGAIN, running.served, error
+                wait = _TRY_AGAIN
+                served = running.served
+                fault = error
             except Exception as error:  # noqa: BLE001 - such as a group that is invalid in a URL path; see _follow
-                wait, served = _LOOK_AGAIN, running.served
+                wait = _LOOK_AGAIN
+                served = running.served
                 fault = FivespotError(f"kind {stream.kind} cannot be looked for: {error!r}")
             else:
-                running.served, running.fault = True, None
+                running.served = True
+                running.fault = None
                 return resource
             if (served, str(fault)) != (running.served, str(running.fault)):
                 _LOG.warning("%s", fault)
-                running.served, running.fault = served, fault
+                running.served = served
+                running.fault = fault
                 self._report(stream, running)
             # Not earlier: discovery caches for that long that a kind was not found.
             jitter = JITTER.uniform(1.01, 1.2)

@@ -26,9 +26,12 @@ def read_desk(procfs: Procfs, node: NodeState | None, matches: Mapping[int, str]
 
     `matches` has the entry of each process that matches, by its id.
     """
-    now, found, closed = datetime.now(UTC), [], Lid.OPEN
+    now = datetime.now(UTC)
+    found = []
+    closed = Lid.OPEN
     with suppress(BusError):
-        found, closed = sessions(), lid()
+        found = sessions()
+        closed = lid()
     at_screen = {it.uid for it in found if (it.is_graphical or it.is_local) and not it.has_ended}
     programs, gnome = desktop_programs(procfs, at_screen)
     return Desk(

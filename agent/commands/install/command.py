@@ -171,7 +171,8 @@ def install_command(
 def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
     """Change the host, and say what runs now."""
     flags = {name: value for name, value in new.options.items() if name != "while-labelled"}
-    kubeconfig, node_name = flags.pop("kubeconfig", ""), flags.pop("node-name", "")
+    kubeconfig = flags.pop("kubeconfig", "")
+    node_name = flags.pop("node-name", "")
     kubeconfigs = (kubeconfig,) if kubeconfig else KUBELET_KUBECONFIGS
     found = next((path for path in kubeconfigs if Path(path).exists()), "")
     missing = f"this host has no kubeconfig at {' or '.join(kubeconfigs)}"

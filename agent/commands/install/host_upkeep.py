@@ -31,7 +31,8 @@ def manage(host_root: str, kubeconfig: str | None, node_name: str, flags: list[s
     install = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled", *flags]
     install += ["--kubeconfig", kubeconfig] if kubeconfig else []
     # Always install once at the start: this pod may have a new version of the agent.
-    installed, stamps = None, None
+    installed = None
+    stamps = None
     for setup in host_setups(functools.partial(find_access, None), node_name, telemetry):
         by_hand = is_by_hand(service.installed_unit(host_root))
         telemetry.problem("installation", _BY_HAND if by_hand else "", level="warning")
@@ -48,7 +49,8 @@ def manage(host_root: str, kubeconfig: str | None, node_name: str, flags: list[s
             )
         options = ["--owner-first"] if setup.owner_first else []
         _call_itself([*install, *options] if armed else ["uninstall"], host_root, setup.text)
-        installed, stamps = setup, _stamps(host_root)
+        installed = setup
+        stamps = _stamps(host_root)
 
 
 def _stamps(host_root: str) -> list[object]:

@@ -57,8 +57,11 @@ class Programs:
     def __init__(
         self, procfs: Procfs, config: AgentConfig, telemetry: Telemetry, report: Callable[[str, str], bool]
     ) -> None:
-        self._procfs, self._telemetry, self._report = procfs, telemetry, report
-        self._itself, self._matcher = procfs.itself(), Matcher(config)
+        self._procfs = procfs
+        self._telemetry = telemetry
+        self._report = report
+        self._itself = procfs.itself()
+        self._matcher = Matcher(config)
         self._scan = Scan()
         self._unread: list[int] = []
         """The pids that the current scan still has to match."""
@@ -93,7 +96,8 @@ class Programs:
 
     def use(self, config: AgentConfig) -> None:
         """Take another list. A process no longer counts by an entry that this list lacks."""
-        before, self._matcher = self._matcher, Matcher(config)
+        before = self._matcher
+        self._matcher = Matcher(config)
         self._counted = {
             pid: it
             for pid, it in self._counted.items()
@@ -112,7 +116,8 @@ class Programs:
         self._hanging = {pid: it for pid, it in self._hanging.items() if pid in scan.listed}
         self._spared = {pid: it for pid, it in self._spared.items() if pid in scan.listed}
         due = scan.listed if whole else scan.due.union(self._unread, self._counted, self._undecided)
-        self._unread, self._undecided = sorted(due), set()
+        self._unread = sorted(due)
+        self._undecided = set()
         self._paused_until = 0.0
 
     def proceed(self) -> None:
@@ -169,7 +174,8 @@ class Programs:
             self._counted.pop(facts.pid, None)
 
     def _count(self, facts: ProcessFacts, hit: Hit) -> None:
-        at, counted = datetime.now(UTC), self._counted.get(facts.pid)
+        at = datetime.now(UTC)
+        counted = self._counted.get(facts.pid)
         if counted is None or counted.started != facts.started:
             counted = self._counted[facts.pid] = _Counted(facts.started)
         if not facts.hangs and (counted.earlier is None or counted.earlier.hit != hit):

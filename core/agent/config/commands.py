@@ -102,7 +102,8 @@ def _origin(entry: str) -> EntryPattern:
         reason = f"cannot be looked for: {pattern.fault}"
         return EntryPattern(entry=entry, destination=Destination.NOWHERE, pattern=pattern.text, reason=reason)
     if pattern.qualifiers:
-        destination, text = Destination.PROGRAM, pattern.entry
+        destination = Destination.PROGRAM
+        text = pattern.entry
     else:
         destination = Destination.ARGUMENT if pattern.in_command_line else Destination.COMMAND
         text = pattern.text

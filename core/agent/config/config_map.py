@@ -59,7 +59,8 @@ def text_in(data: Mapping[str, Any]) -> str:
     The full text counts only while `reclaim.toml` agrees with it: after a rollback, an older controller
     updates only that key.
     """
-    common, full = data.get(AGENT_CONFIG_KEY), data.get(FULL_KEY)
+    common = data.get(AGENT_CONFIG_KEY)
+    full = data.get(FULL_KEY)
     if not isinstance(common, str):
         return ""
     agrees = isinstance(full, str) and (config := _parsed(full)) and widened(config) == _parsed(common)

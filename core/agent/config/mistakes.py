@@ -73,7 +73,9 @@ def _listed(text: str) -> list[str]:
     if _PUNCTUATION.search(text) and (", " in text or "\n" in text or not has_option):
         return _PUNCTUATION.split(text)
     for found in _CONJUNCTION.finditer(text):
-        before, word, after = text[: found.start()], found[1], text[found.end() :]
+        before = text[: found.start()]
+        word = found[1]
+        after = text[found.end() :]
         # As in `/opt/Tom & Jerry/run`.
         in_path = word != "/" and re.search(r"[/\\]", before) and _REST_OF_PATH.match(after)
         # As in `find / -name`, `tar -f - home` and `sh -c make && run`.

@@ -24,13 +24,17 @@ def lines(text: str) -> Mapping[Place, int]:
     A table (`[name]`) or a dotted key counts as its first name.
     """
     numbers: dict[Place, int] = {}
-    line, depth, entry = 1, 0, 0
+    line = 1
+    depth = 0
+    entry = 0
     key: str | None = None
     in_value = in_table = False
     for token in _TOKEN.finditer(text):
-        kind, content = token.lastgroup, token.group()
+        kind = token.lastgroup
+        content = token.group()
         if kind == "newline" and depth == 0:
-            key, in_value = None, False
+            key = None
+            in_value = False
         elif kind in {"string", "bare"}:
             if key is None and not in_table:
                 key = _plain(content) if kind == "string" else content.partition(".")[0]
@@ -43,7 +47,8 @@ def lines(text: str) -> Mapping[Place, int]:
                 numbers.setdefault((key, entry), line)
             entry = 0 if depth == 0 else entry + (content == "," and depth == 1)
         elif kind == "mark" and content == "=":
-            in_value, entry = True, 0
+            in_value = True
+            entry = 0
         elif kind == "mark" and content == "]":
             in_table = True  # what follows a table's header is below it
         line += content.count("\n")

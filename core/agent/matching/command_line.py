@@ -46,7 +46,8 @@ class TextSearch:
     def __init__(self, text: bytes, *, exact: bool) -> None:
         self._text = text
         if exact:
-            before, after = rb"(?<![^ ])" if text.startswith(b"/") else rb"(?<![^ /])", rb"(?![^ ])"
+            before = rb"(?<![^ ])" if text.startswith(b"/") else rb"(?<![^ /])"
+            after = rb"(?![^ ])"
         else:
             before = b"" if text.startswith(b"/") else rb"(?<![^ /])"
             # /usr/bin/vi is not /usr/bin/vim.

@@ -275,13 +275,15 @@ def names_of(facts: ProcessFacts) -> tuple[bytes, list[bytes]]:
     """Return the executable's path (empty: unknown), and the programs that it interprets, in order."""
     exe = undeleted(facts.exe) if facts.exe is not None else _claimed(facts.argv)
     operands: list[bytes] = []
-    argv, name = facts.argv, interpreter(basename(exe))
+    argv = facts.argv
+    name = interpreter(basename(exe))
     while name in INTERPRETERS and len(operands) < _MAX_NESTING:
         program = started(name, argv)
         if program.operand is None:
             break
         operands.append(program.operand)
-        argv, name = program.argv, interpreter(basename(program.operand))
+        argv = program.argv
+        name = interpreter(basename(program.operand))
     return exe, operands
 
 

@@ -23,8 +23,11 @@ GROUP = 1
 """CN_IDX_PROC: the multicast group of process events."""
 _VALUE = 1
 _NLMSG_DONE = 3
-_LISTEN, _IGNORE = 1, 2
-_ACK, _EXEC, _COMM = 0, 0x2, 0x200
+_LISTEN = 1
+_IGNORE = 2
+_ACK = 0
+_EXEC = 0x2
+_COMM = 0x200
 
 
 @attrs.frozen

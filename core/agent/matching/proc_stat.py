@@ -7,7 +7,14 @@ from fivespot.core.agent.matching.process import DEAD, ProcessFacts
 _PF_EXITING = 0x00000004
 _PF_KTHREAD = 0x00200000
 # Positions after `pid (comm)`.
-_STATE, _PPID, _GROUP, _SESSION, _FLAGS, _THREADS, _STARTED, _EXIT_SIGNAL = 0, 1, 2, 3, 6, 17, 19, 35
+_STATE = 0
+_PPID = 1
+_GROUP = 2
+_SESSION = 3
+_FLAGS = 6
+_THREADS = 17
+_STARTED = 19
+_EXIT_SIGNAL = 35
 
 
 @attrs.frozen(kw_only=True)
@@ -33,7 +40,8 @@ class Stat:
 
 def parse_stat(text: bytes) -> Stat | None:
     """Return the fields; None if the text lacks them. `comm` is in parentheses, and may contain some."""
-    opening, closing = text.find(b"("), text.rfind(b")")
+    opening = text.find(b"(")
+    closing = text.rfind(b")")
     rest = text[closing + 1 :].split()
     if opening < 0 or closing < opening or len(rest) <= _STARTED:
         return None

@@ -75,7 +75,8 @@ class ProcessFacts:
     @property
     def is_of_windows(self) -> bool:
         """Whether it is a program of Windows, where upper and lower case are the same."""
-        names, exe = (self.comm, *self.argv[:1]), undeleted(self.exe or b"")
+        names = (self.comm, *self.argv[:1])
+        exe = undeleted(self.exe or b"")
         return any(name[-4:].lower() == b".exe" for name in names) or is_wine(basename(exe))
 
     @property

@@ -86,7 +86,10 @@ _LINKING = Grammar(
     ),
     clustered=False,
 )
-_WINE_NAME, _LINKER_NAME, _BUSYBOX, _ENV = b"wine", b"ld.so", b"busybox", b"env"
+_WINE_NAME = b"wine"
+_LINKER_NAME = b"ld.so"
+_BUSYBOX = b"busybox"
+_ENV = b"env"
 
 INTERPRETERS: dict[bytes, Grammar] = {
     **dict.fromkeys(_SHELLS, _SHELL),
@@ -158,7 +161,8 @@ def _started_by_wine(argv: tuple[bytes, ...]) -> Started:
 
 
 def _read(name: bytes, grammar: Grammar, argv: tuple[bytes, ...]) -> Started:
-    at, size = 1, len(argv)
+    at = 1
+    size = len(argv)
     while at < size:
         argument = argv[at]
         is_option = argument[:1] == b"-" or (grammar is _SHELL and argument[:1] == b"+")

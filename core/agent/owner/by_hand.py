@@ -64,7 +64,8 @@ def answer_to_overruled(author: int, group: str) -> CommandReply:
 
 def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
     """Return the answer to a request without an end."""
-    lines, kept = _about_the_loan(loan, zone), list(keep_lines(loan, zone))
+    lines = _about_the_loan(loan, zone)
+    kept = list(keep_lines(loan, zone))
     if loan.is_settled and loan.is_idle:
         lines += [
             "The cluster has obeyed your request."

@@ -53,7 +53,8 @@ def idle_times(settings: Mapping[str, str]) -> IdleTimes:
     def number(key: str) -> int:
         return int(settings[f"org.gnome.{key}"].split()[-1])
 
-    blank, sleep = number("desktop.session idle-delay"), "settings-daemon.plugins.power sleep-inactive-ac"
+    blank = number("desktop.session idle-delay")
+    sleep = "settings-daemon.plugins.power sleep-inactive-ac"
     locks = (
         settings["org.gnome.desktop.screensaver lock-enabled"] == "true"
         and settings["org.gnome.desktop.lockdown disable-lock-screen"] == "false"
@@ -137,7 +138,8 @@ def _of_sessions(desk: Desk) -> Iterator[str]:
         if process in desk.programs and helper not in desk.programs
     ]
     for it in desk.sessions:
-        sign, desktop = sign_at(it, desk.sessions), f"the desktop of uid {it.uid}"
+        sign = sign_at(it, desk.sessions)
+        desktop = f"the desktop of uid {it.uid}"
         times = desk.gnome.get(it.uid)
         if sign is not None and it.is_console:
             until = "is not lent before that user logs out" if desk.waits else "stays lent under that user"

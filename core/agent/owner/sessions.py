@@ -97,7 +97,8 @@ class Session:
         """Return the session with what an earlier reading of it has shown."""
         if before is None or before.started != self.started:
             return attrs.evolve(self, has_locked=self.locked)
-        has_locked, displaced = self.locked or before.has_locked, before.displaced and not self.active
+        has_locked = self.locked or before.has_locked
+        displaced = before.displaced and not self.active
         return attrs.evolve(self, has_locked=has_locked, displaced=displaced)
 
     def beside(self, sessions: Iterable["Session"]) -> "Session":

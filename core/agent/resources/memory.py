@@ -192,10 +192,14 @@ def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Roo
     def size(name: str) -> int:
         return number(meminfo, f"{name}:") * 1024
 
-    total, swap, pool, in_pool = size("MemTotal"), size("SwapTotal"), size("Zswap"), size("Zswapped")
+    total = size("MemTotal")
+    swap = size("SwapTotal")
+    pool = size("Zswap")
+    in_pool = size("Zswapped")
     for mm_stat in zram:
         # The columns orig_data_size and mem_used_total. The latter includes the allocator's overhead.
-        in_pool, pool = in_pool + number(mm_stat, ""), pool + number(mm_stat, "", 2)
+        in_pool = in_pool + number(mm_stat, "")
+        pool = pool + number(mm_stat, "", 2)
     # MemAvailable leaves out the GPU's free pages, and the cache of ZFS, which shrinks to `c_min`.
     used = max(total - size("MemAvailable"), 0)
     arc = max(number(arcstats, "size ", 1) - number(arcstats, "c_min ", 1), 0)
@@ -215,7 +219,8 @@ def group_usage(used: int, stat: str, in_swap: int = 0) -> MemoryUsage:
     names = ("active_file", "inactive_file", "swap", "swapcached", "shmem")
     active, inactive, swap, cached, shared = (number(stat, f"{prefix}{name} ") for name in names)
     active += number(stat, "slab_reclaimable ")
-    held, swapped = max(used - active - inactive, 0), swap or max(in_swap - cached, 0)
+    held = max(used - active - inactive, 0)
+    swapped = swap or max(in_swap - cached, 0)
     # cgroup v2 charges a group for its share of zswap. No group is charged for zram.
     return MemoryUsage(held, swapped, active, shared, number(stat, "zswap "), number(stat, "zswapped "))
 

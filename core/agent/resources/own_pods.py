@@ -58,7 +58,8 @@ def own_pods_in(text: str) -> OwnPods:
 
 def own_uids(pod_list: Mapping[str, Any]) -> frozenset[str]:
     """Return the uids of the pods that no removal ends: static pods, and those of DaemonSets."""
-    uids, pods = set(), {pod["metadata"]["uid"]: pod["metadata"] for pod in pod_list["items"] or ()}
+    uids = set()
+    pods = {pod["metadata"]["uid"]: pod["metadata"] for pod in pod_list["items"] or ()}
     for meta in pods.values():
         owners = meta.get("ownerReferences") or ()
         # The annotation has the uid by which the kubelet knows the static pod. A forged one names another.

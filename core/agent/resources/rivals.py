@@ -20,7 +20,8 @@ def earlyoom_warnings(arguments: Sequence[str], meminfo: str) -> Iterator[str]:
 
     earlyoom acts when both the available memory and the free swap are at their minimum: see earlyoom(1).
     """
-    room, swap = host_room(meminfo), number(meminfo, "SwapTotal:") * 1024
+    room = host_room(meminfo)
+    swap = number(meminfo, "SwapTotal:") * 1024
     options = _thresholds(arguments)
     acts_at = _minimum(room.size, options.get("m"), options.get("M"))
     swapped = max(swap - _minimum(swap, options.get("s"), options.get("S")), 0)

@@ -64,11 +64,15 @@ def give_way(
     cuts |= _cuts({uid: size for uid, size in sizes.items() if uid in own}, rest, room.reserve, first=())
 
     held = sum(borrowed.values())
-    left, needed, until = held + spare - room.margin, before.needed, before.until
+    left = held + spare - room.margin
+    needed = before.needed
+    until = before.until
     if leaving or left < room.floor:
-        needed, until = max(needed, max(held, room.floor) + room.margin // 2), now + _LASTS
+        needed = max(needed, max(held, room.floor) + room.margin // 2)
+        until = now + _LASTS
     elif now >= until:
-        needed, until = 0, 0.0
+        needed = 0
+        until = 0.0
     elif left >= needed:
         until = min(until, now + _CALM)
     return {uid: limit_below(size) for uid, size in cuts.items()}, Shortage(named, needed, until)
@@ -79,7 +83,8 @@ def _cuts(sizes: Mapping[str, int], missing: int, keep: int, first: Collection[s
 
     A pod that is ending has shrunk. It still comes `first`, or another one would end for the same memory.
     """
-    cuts, missing = {}, min(missing, sum(sizes.values()) - keep)
+    cuts = {}
+    missing = min(missing, sum(sizes.values()) - keep)
     for uid in sorted(sizes, key=lambda uid: (uid not in first, -sizes[uid], uid)):
         if missing > 0 and sizes[uid] > 0:
             cuts[uid], missing = max(sizes[uid] - missing, 0), missing - sizes[uid]

@@ -78,7 +78,8 @@ def changes(current: Values, originals: Values, parties: frozenset[Party]) -> Ch
         if value == wanted and setting in originals:
             (kept if setting.party in parties else writes)[setting] = originals[setting]
         elif setting.party in parties and not _favours_owner(setting, value):
-            writes[setting], kept[setting] = wanted, value
+            writes[setting] = wanted
+            kept[setting] = value
     return Changes(writes, kept)
 
 

@@ -29,7 +29,8 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     """Return the context of an observation."""
     obs = targets.with_kill_switch_of_host(obs, now)
     machine = obs.machine
-    meta, status = machine.metadata, machine.status
+    meta = machine.metadata
+    status = machine.status
     foreign = ownership.foreign_roles(obs)
     capi = Absent(live=True) if Role.MACHINE in foreign else obs.capi_machine
     bootstrap = Absent(live=True) if Role.BOOTSTRAP in foreign else obs.bootstrap

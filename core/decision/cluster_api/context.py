@@ -103,7 +103,8 @@ class CapiContext(ReconcileContext):
     @property
     def is_recorded(self) -> bool:
         """Whether status records a Machine, and no other one exists."""
-        capi, recorded = value_of(self.capi), self.status.machine_ref
+        capi = value_of(self.capi)
+        recorded = self.status.machine_ref
         return recorded is not None and (capi is None or capi.metadata.uid == recorded.uid)
 
     @property

@@ -16,7 +16,8 @@ from fivespot.core.decision.plan import ConditionState, Findings, Plan
 
 def findings_of(context: CapiContext, plan: Plan) -> Findings:
     """Return the findings. Fields whose source could not be read stay as stored."""
-    stored, capi = context.status, value_of(context.capi)
+    stored = context.status
+    capi = value_of(context.capi)
     return Findings(
         machine_ref=_reference(plan, capi, stored.machine_ref),
         bootstrap_ref=_reference(plan, value_of(context.bootstrap), stored.bootstrap_ref),
@@ -52,7 +53,8 @@ def _provider_id(plan: Plan, capi: CapiMachineView | None, stored: str | None) -
 
 
 def _references(context: CapiContext) -> ConditionState | None:
-    obs, cluster = context.obs, context.machine.intent.cluster_name
+    obs = context.obs
+    cluster = context.machine.intent.cluster_name
     no_cluster = isinstance(obs.cluster, Absent) and bool(cluster)
     if no_cluster and isinstance(context.capi, Present):
         return ConditionState(

@@ -22,7 +22,8 @@ _SILENCE: Final = timedelta(seconds=40)
 
 def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
     """Return the condition, from the deletion of a Machine with an unreachable Node until a Node is Ready."""
-    node, capi = context.joined, value_of(context.capi)
+    node = context.joined
+    capi = value_of(context.capi)
     deletes = any(isinstance(action, Delete) for group in plan.groups for action in group.actions)
     if node is not None and capi is not None:
         if not node.reachable and (deletes or _was_just_deleted(context, capi.metadata.deleting_since)):
@@ -42,7 +43,8 @@ def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
 
 def _returned_node(context: CapiContext) -> NodeView | None:
     """Return the Node that the host has registered after its removal. That proves a missed reset."""
-    node, last = value_of(context.obs.last_node), context.status.last_node
+    node = value_of(context.obs.last_node)
+    last = context.status.last_node
     returned = node is not None and last is not None and node.uid != last.uid
     return node if node is not None and returned and is_left_behind(context, node) else None
 
@@ -58,7 +60,9 @@ def _was_just_deleted(context: CapiContext, since: datetime | None) -> bool:
 
 def _unseen(context: CapiContext) -> ConditionState | None:
     """Warn if a deleted machine leaves a cluster that stays, and its Node cannot show that the host is on."""
-    capi, spec, cluster = context.running, context.machine.spec, context.cluster
+    capi = context.running
+    spec = context.machine.spec
+    cluster = context.cluster
     if not context.machine.metadata.deleting or cluster is None or cluster.deleting:
         return None
     if capi is None or not capi.node_name:

@@ -44,7 +44,8 @@ def displaced_by(context: CapiContext) -> str:
 
 def with_host_spared(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that none of its actions resets a host that another object has installed."""
-    ours, user = value_of(context.infrastructure), displaced_by(context)
+    ours = value_of(context.infrastructure)
+    user = displaced_by(context)
     if ours is None or not user or not ours.host or (context.paused_by is not None and not plan.groups):
         return plan
     forget = ForgetHost(target=reference(ours), resource_version=ours.metadata.resource_version, user=user)

@@ -35,7 +35,8 @@ def plan_for(context: CapiContext) -> Plan | Decision:
 
 def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan for an open Node whose Machine is gone, or whose deletion is paused: it has no hours."""
-    node, orphaned = value_of(context.obs.last_node), isinstance(context.capi, Absent)
+    node = value_of(context.obs.last_node)
+    orphaned = isinstance(context.capi, Absent)
     if not orphaned:
         node = context.joined if context.paused_by is not None and context.running is None else None
     if node is None or node.unschedulable or plan.confirm or not (withdrawal := withdraw_hours(node)):
@@ -54,7 +55,8 @@ def _reclaim_without_machine(context: CapiContext) -> Decision | None:
 
     Between two windows such a request begins no hold: the host is not lent then.
     """
-    node, status = orphaned_node.wanted_back(context), context.status
+    node = orphaned_node.wanted_back(context)
+    status = context.status
     request = reclaims.request_on(node)
     if node is None or request is None or not reclaims.is_awaited(context.machine):
         return None

@@ -94,7 +94,8 @@ def drift(wanted: str, annotations: Mapping[str, str]) -> tuple[str, ...]:
 
 @functools.lru_cache(maxsize=256)
 def _drift(wanted: str, origin: str) -> tuple[str, ...]:
-    before, now = _digests(origin), _digests(wanted)
+    before = _digests(origin)
+    now = _digests(wanted)
     return tuple(name for name, digest in now.items() if before.get(name, digest) != digest)
 
 

@@ -62,7 +62,8 @@ def find_last_node(
     machine: MachineView, capi: CapiMachineView | None, nodes: Nodes, former_provider_id: str
 ) -> Known[NodeView]:
     """Return `Observation.last_node`: by the machine's name or former provider id, else the one in status."""
-    last, remembered = machine.status.last_node, last_node_name(machine)
+    last = machine.status.last_node
+    remembered = last_node_name(machine)
     if last is not None and last.cluster != machine.intent.cluster_name:
         return Unknown(reasons.CHILD_CLUSTER_UNREACHABLE, f"Node {last.name} was in Cluster {last.cluster}")
     if capi is not None:
@@ -132,7 +133,8 @@ def joined_node(
 
 def needs_pods(machine: MachineView, node: NodeView) -> bool:
     """Return whether the Node's pods matter: unless it is lent, stays so, and its host works."""
-    status, shutdown = machine.status, machine.status.shutdown
+    status = machine.status
+    shutdown = machine.status.shutdown
     reclaimed = is_reclaimed(machine, node)
     if reclaimed or (shutdown is not None and shutdown.manner is Manner.NOW):
         # The kill switch deletes the Machine first, so it must not wait for the list.

@@ -57,7 +57,9 @@ def foreign_roles(obs: Observation) -> tuple[Role, ...]:
     If the Machine of our name refers to an object, they belong together. When a user has taken the Machine
     over, a deletion of its infrastructure object would stop the host.
     """
-    machine, status, capi = obs.machine, obs.machine.status, value_of(obs.capi_machine)
+    machine = obs.machine
+    status = obs.machine.status
+    capi = value_of(obs.capi_machine)
     foreign = [Role.MACHINE] if capi is not None and not _is_our_machine(capi, machine) else []
     bootstrap, infrastructure = (capi.bootstrap, capi.infrastructure) if capi else (None, None)
     for role, known, recorded, named in (
@@ -90,10 +92,12 @@ def adoptions(
     undo: bool = False,
 ) -> tuple[AdoptOwner, ...]:
     """Return the actions that correct the owner references of our objects, or with `undo` remove them."""
-    actions, needed = [], owned_by if undo else _needs_owner
+    actions = []
+    needed = owned_by if undo else _needs_owner
     for role, known in ((Role.MACHINE, capi), (Role.INFRASTRUCTURE, host), (Role.BOOTSTRAP, bootstrap)):
         if isinstance(known, Present) and needed(known.value.metadata, machine):
-            target, version = reference(known.value), known.value.metadata.resource_version
+            target = reference(known.value)
+            version = known.value.metadata.resource_version
             actions.append(AdoptOwner(role=role, target=target, resource_version=version, undo=undo))
     return tuple(actions)
 

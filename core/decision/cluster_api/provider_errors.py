@@ -13,7 +13,8 @@ def failure_of(context: CapiContext, capi: CapiMachineView) -> str:
     providers' own objects come first. Once there is a provider id, a failure counts only while both the
     Machine and a provider report it.
     """
-    host, bootstrap = value_of(context.infrastructure), value_of(context.bootstrap)
+    host = value_of(context.infrastructure)
+    bootstrap = value_of(context.bootstrap)
     reported = next((view.failure for view in (host, bootstrap) if view is not None and view.failure), "")
     if capi.provider_id or (host is not None and host.done):
         return reported if capi.failure else ""

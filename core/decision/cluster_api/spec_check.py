@@ -51,7 +51,8 @@ def passed_short_check(machine: MachineView) -> SpecCheck:
 
 def short_check(obs: Observation) -> Create | None:
     """Return the only object that needs a dry run before the creates; None if all three do."""
-    machine, parts = obs.machine, (obs.bootstrap, obs.infrastructure, obs.capi_machine)
+    machine = obs.machine
+    parts = (obs.bootstrap, obs.infrastructure, obs.capi_machine)
     if (
         machine.spec is None
         or obs.failure is not None
@@ -102,11 +103,14 @@ def result_of(machine: MachineView, errors: Sequence[DryRunError], now: datetime
         for field in _UNKNOWN_FIELD.findall(error.message)
     ]
     if unknown:
-        reason, text = reasons.UNKNOWN_FIELDS, messages.unknown_fields(unknown)
+        reason = reasons.UNKNOWN_FIELDS
+        text = messages.unknown_fields(unknown)
     elif refused := [error.message for error in errors if error.answered]:
-        reason, text = reasons.DRY_RUN_REFUSED, messages.dry_run_refused(refused)
+        reason = reasons.DRY_RUN_REFUSED
+        text = messages.dry_run_refused(refused)
     elif errors:
-        reason, text = reasons.DRY_RUN_UNANSWERED, messages.dry_run_unanswered(errors[0].message)
+        reason = reasons.DRY_RUN_UNANSWERED
+        text = messages.dry_run_unanswered(errors[0].message)
     else:
         return SpecCheck(digest=machine.digest, reason=reasons.DRY_RUN_PASSED)
     return SpecCheck(digest=machine.digest, reason=reason, message=in_brief(text), checked_at=now)
@@ -119,7 +123,8 @@ def _counts_twice(machine: MachineView, error: DryRunError) -> bool:
 
 def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck | None:
     """Return the new `status.specCheck`. It has no reason until the present spec is checked."""
-    machine, status = obs.machine, obs.machine.status
+    machine = obs.machine
+    status = obs.machine.status
     check = status.spec_check
     if (check is None and obs.spec_check is None) or (check is not None and machine.spec is None):
         return check

@@ -13,7 +13,8 @@ from fivespot.core.decision.records import reclaim_record
 
 def stale_request(context: CapiContext, machine_uid: str) -> tuple[Reclaim | None, tuple[Event, ...]]:
     """Record a stale request in status before it is removed from the Node. A later one differs from it."""
-    record, request = reclaim_record(context), context.stale
+    record = reclaim_record(context)
+    request = context.stale
     if request is None or (record is not None and record.stale_cleared_for == machine_uid):
         return record, ()
     event = Event(reasons.RECLAIM_REQUEST_STALE, messages.stale_request_removed(request.reason))
@@ -25,7 +26,8 @@ def stale_request(context: CapiContext, machine_uid: str) -> tuple[Reclaim | Non
 
 def clear_stale(context: CapiContext, node: NodeView, machine_uid: str) -> tuple[ClearReclaimRequest, ...]:
     """Remove a stale request from the Node once status records it, because any later request counts."""
-    record, request = context.status.reclaim, context.stale
+    record = context.status.reclaim
+    request = context.stale
     if request is None or record is None or record.stale_cleared_for != machine_uid:
         return ()
     target = ReclaimedNode(name=node.name, uid=node.uid)

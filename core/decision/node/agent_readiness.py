@@ -101,7 +101,8 @@ def with_startup_taint(recorded: Sequence[Taint], node: NodeView) -> Sequence[Ta
 
 def _is_unwatched(context: ReconcileContext) -> bool:
     """Whether the spec of a lent host asks for an agent, and that reports that it watches for nothing."""
-    spec, node = context.machine.spec, context.joined
+    spec = context.machine.spec
+    node = context.joined
     return (
         spec is not None
         and spec.has_agent
@@ -194,7 +195,8 @@ def _after_start(
 def _watching(
     node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat, until: datetime | None
 ) -> Readiness:
-    text, first = messages.agent_watching(node.name, spec), None
+    text = messages.agent_watching(node.name, spec)
+    first = None
     if spec.reclaim and spec.reclaim.owner_first and not beat.owner_first:
         text = messages.owner_not_first(node.name, spec)
         first = ConditionState("False", reasons.OWNER_NOT_FIRST, text)

@@ -30,10 +30,13 @@ def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...
     after the ConfigMap, because it shows that there is something to remove. The annotation goes with the
     label, to save a request, but it does not wait for a ConfigMap that fails: its agent needs none.
     """
-    spec, known, failure = context.machine.spec, context.obs.agent_config, context.obs.failure
+    spec = context.machine.spec
+    known = context.obs.agent_config
+    failure = context.obs.failure
     if spec is None:
         return ()
-    text, labelled = agent_file(spec, comments=False) if spec.has_agent else None, is_labelled(node.labels)
+    text = agent_file(spec, comments=False) if spec.has_agent else None
+    labelled = is_labelled(node.labels)
     if isinstance(known, Unknown):
         return _label_steps(node, agent=labelled, config=text)
     steps = _config_map(spec, node, value_of(known)) if spec.has_agent or labelled else ()
@@ -53,7 +56,8 @@ def _config_map(
 ) -> tuple[Action, ...]:
     if not spec.has_agent:
         return () if found is None else (DeleteAgentConfig(node=node.name, uid=found.uid),)
-    text, first = agent_file(spec), bool(spec.reclaim and spec.reclaim.owner_first)
+    text = agent_file(spec)
+    first = bool(spec.reclaim and spec.reclaim.owner_first)
     if (
         found is not None
         and (found.text, found.node_uid) == (text, node.uid)
@@ -71,10 +75,12 @@ def _label_steps(node: NodeView, *, agent: bool, config: str | None) -> tuple[La
 
 def agent_condition(context: ReconcileContext) -> ConditionState | None:
     """Return the condition AgentProjected; None if no agent is wanted, and none is left to remove."""
-    spec, node = context.machine.spec, context.joined
+    spec = context.machine.spec
+    node = context.joined
     if spec is None or node is None or not (spec.has_agent or is_labelled(node.labels)):
         return None
-    failure, config = context.obs.failure, context.obs.agent_config
+    failure = context.obs.failure
+    config = context.obs.agent_config
     if failure is not None and failure.of_agent:
         remedy = messages.no_namespace(plain=spec.node is not None) if failure.reason == "NotFound" else ""
         return ConditionState(

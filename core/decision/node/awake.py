@@ -16,7 +16,9 @@ from fivespot.core.protocol import keys
 
 def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
     """Return the action that the label needs, and when to renew it. The end of a loan removes it."""
-    node, spec, now = context.joined, context.machine.spec, context.now
+    node = context.joined
+    spec = context.machine.spec
+    now = context.now
     if node is None or spec is None or not context.keeps_host or context.paused_by is not None:
         return (), ()
     if context.target.manner is Manner.NOW:

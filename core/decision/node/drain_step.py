@@ -54,7 +54,9 @@ class DrainStep:
 
 def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) -> DrainStep:
     """Return the state of the drain. Each reconcile checks all pods again, because some come back."""
-    obs, now, holds = context.obs, context.removal_time, outlasts_deadlines(context, shutdown)
+    obs = context.obs
+    now = context.removal_time
+    holds = outlasts_deadlines(context, shutdown)
     pods: tuple[PodView, ...] = value_of(obs.pods) or ()
     drain = drain_of(
         node,
@@ -111,7 +113,9 @@ def overdue_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
 
 def evict(context: ReconcileContext, step: DrainStep, node: NodeView, between: Group | None) -> Plan:
     """Cordon the Node, perform the caller's actions `between`, and evict the pods."""
-    drain, volumes, held = step.drain, context.obs.volumes, step.state is DrainState.HELD
+    drain = step.drain
+    volumes = context.obs.volumes
+    held = step.state is DrainState.HELD
     message = messages.draining(
         node.name,
         step.left,

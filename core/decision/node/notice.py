@@ -43,10 +43,12 @@ class Notice:
 
 def notice_of(context: ReconcileContext) -> Notice | None:
     """Return the notice of a wanted machine with `spec.notice`; None for all others."""
-    spec, target = context.machine.spec, context.target
+    spec = context.machine.spec
+    target = context.target
     if spec is None or spec.notice is None or not target.up:
         return None
-    end, stays = announced_end(context.verdict, context.status), context.verdict.active_until
+    end = announced_end(context.verdict, context.status)
+    stays = context.verdict.active_until
     if target.decider is Decider.OVERRIDE:
         if target.until is None:
             return Notice(stays_until=NO_END)
@@ -57,7 +59,8 @@ def notice_of(context: ReconcileContext) -> Notice | None:
             # A window opens before the override ends. Only then does the provider announce its end.
             return Notice(leaves_at=target.until)
         else:
-            end, stays = target.until, None
+            end = target.until
+            stays = None
     if end is None:
         return Notice(stays_until=stays)
     taint_at = later(end, -timedelta(seconds=spec.notice.seconds))

@@ -66,7 +66,8 @@ def first_seen(context: ReconcileContext, pod: PodView) -> datetime:
 
 def back_off(context: ReconcileContext, pod: PodView, longest: timedelta) -> list[ReturningPods]:
     """Return the back-off of a pod's owner, if it has one. Newer pods do not prolong it beyond `longest`."""
-    end, owner = later(first_seen(context, pod), longest), controller_of(pod)
+    end = later(first_seen(context, pod), longest)
+    owner = controller_of(pod)
     found = [entry for entry in context.obs.returning if entry.owner == owner]
     return [attrs.evolve(entry, evicted_at=min(entry.evicted_at, end)) for entry in found]
 
@@ -96,7 +97,9 @@ class StopStep:
 
 def stop_step(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) -> StopStep:
     """Return the state of a reclaim whose Node was read."""
-    obs, now, pods = context.obs, context.removal_time, value_of(context.obs.pods)
+    obs = context.obs
+    now = context.removal_time
+    pods = value_of(context.obs.pods)
     if any(
         isinstance(why, Failure | Unknown) and why.reason in CHILD_OUT_OF_REACH
         for why in (obs.failure, obs.pods)

@@ -46,9 +46,12 @@ def plan_taints(
     """
     mine = {(taint.key, taint.effect): taint.value or None for taint in applied}
     goal = {(taint.key, taint.effect.value): taint.value or None for taint in wanted}
-    missing, kept, conflicts = goal.copy(), [], []
+    missing = goal.copy()
+    kept = []
+    conflicts = []
     for taint in present:
-        identity, value = (taint.key, taint.effect), taint.value or None
+        identity = (taint.key, taint.effect)
+        value = taint.value or None
         if identity not in mine or mine[identity] != value:
             kept.append(taint)
             if identity in goal:

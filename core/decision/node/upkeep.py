@@ -48,7 +48,8 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     awake, wakes = awake_upkeep(context)
     if context.keeps_host and context.is_due_back_now:
         return _extended(plan, awake, wakes)
-    recorded, notice = applied_taints(node.annotations), notice_of(context)
+    recorded = applied_taints(node.annotations)
+    notice = notice_of(context)
     taints = _taint_plan(context, node, notice, closes=plan.closes)
     labelling, relabel_at = _labels(context, node, notice, closes=plan.closes)
     actions: tuple[Action, ...] = labelling
@@ -100,7 +101,8 @@ def _lower_keep(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, 
     """Lower a `kept-until` beyond a week. An older admission policy refuses that, so it goes last."""
     if (until := context.facts.need.host.kept_until) is None or until == keys.KEPT_UNTIL.on(node):
         return ()
-    mark, version = {keys.KEPT_UNTIL.name: format_instant(until)}, node.resource_version
+    mark = {keys.KEPT_UNTIL.name: format_instant(until)}
+    version = node.resource_version
     return (
         ChangeNode(
             step=NodeStep.CLAIM, node=node.name, resource_version=version, labels={}, annotations=mark
@@ -119,7 +121,8 @@ def _taint_plan(
     context: ReconcileContext, node: NodeView, notice: Notice | None, *, closes: bool
 ) -> TaintPlan | None:
     """Return None if no taint is wanted, and none is recorded as ours."""
-    spec, recorded = context.machine.spec, applied_taints(node.annotations)
+    spec = context.machine.spec
+    recorded = applied_taints(node.annotations)
     if spec is None:
         return None
     leaving = notice_taints(notice, context.now, kept=recorded if closes else ())

@@ -50,7 +50,8 @@ class Ends:
 
 def ends_of_hold(machine: MachineView, reason: str | None) -> Ends:
     """Return what ends the hold of a request with this reason, by the present spec."""
-    intent, cause = machine.intent, cause_in(reason)
+    intent = machine.intent
+    cause = cause_in(reason)
     return Ends(
         at=hold_until(machine),
         next_window=intent.rejoin is Rejoin.NEXT_WINDOW,
@@ -64,7 +65,8 @@ def is_released(machine: MachineView, now: datetime) -> bool:
     stored = machine.status.reclaim
     if stored is None or stored.state is not ReclaimState.HELD:
         return False
-    named, ends = machine.metadata.annotations.get(RECLAIM_RELEASE), ends_of_hold(machine, stored.reason)
+    named = machine.metadata.annotations.get(RECLAIM_RELEASE)
+    ends = ends_of_hold(machine, stored.reason)
     return (
         (stored.observed_at is not None and named == format_instant(stored.observed_at))
         or not machine.intent.enabled

@@ -34,7 +34,8 @@ SILENT: Final = HostReport()
 
 def last_report(machine: MachineView, now: datetime) -> HostReport:
     """Return what status has of a Node that cannot be read."""
-    until, intent = stored_keeping(machine), machine.intent
+    until = stored_keeping(machine)
+    intent = machine.intent
     waits = intent.away_for is not None and machine.status.decided_by == Decider.OWNER.value
     return HostReport(until if until and now < until else None, messages.unknown(intent.node_name) * waits)
 
@@ -44,7 +45,8 @@ def stored_keeping(machine: MachineView) -> datetime | None:
     status = machine.status
     if status.kept_until is not None or not machine.intent.node_name:
         return status.kept_until
-    scheduled, record = condition(status.conditions, reasons.SCHEDULED), status.reclaim
+    scheduled = condition(status.conditions, reasons.SCHEDULED)
+    record = status.reclaim
     held = record is not None and record.state is not None and cause_in(record.reason) is RequestCause.KEEPING
     return (
         status.next_transition if held or (scheduled and scheduled.reason == reasons.KEPT_BY_OWNER) else None

@@ -76,7 +76,8 @@ def loan_after_keep(
 
 def need_of(machine: MachineView, host: HostReport, requested: Request | None, now: datetime) -> OwnerNeed:
     """Return the need. `requested` is a request that starts a reclaim now."""
-    record, intent = machine.status.reclaim, machine.intent
+    record = machine.status.reclaim
+    intent = machine.intent
     reclaim = keeping = presence = None
     if requested is not None:
         reclaim = OwnerCause(messages.requested(requested.reason), ends_of_hold(machine, requested.reason))

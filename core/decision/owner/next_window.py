@@ -21,7 +21,8 @@ def follow_provider(context: ReconcileContext, hold: Reclaim) -> Reclaim:
     """Return the record of a hold with what the provider answers now."""
     if context.machine.intent.rejoin is not Rejoin.NEXT_WINDOW:
         return attrs.evolve(hold, inactive_since=None, window_opened_at=None)
-    since, active = hold.inactive_since, context.verdict.active
+    since = hold.inactive_since
+    active = context.verdict.active
     if active is False:
         return attrs.evolve(hold, inactive_since=since or _inactive_since(context, hold))
     if since is None or (active is None and context.spot.resolved):

@@ -52,7 +52,9 @@ def is_idle(machine: MachineView, node: NodeView) -> bool:
 def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     """Return the context of an observation. A Node that the machine may not touch counts as absent."""
     obs = targets.with_kill_switch_of_host(obs, now)
-    machine, status, node = obs.machine, obs.machine.status, _ours(obs.machine, obs.node)
+    machine = obs.machine
+    status = obs.machine.status
+    node = _ours(obs.machine, obs.node)
     since = _lent_since(obs, node, now)
     # On a closed Node, the owner has the host. So a request starts no hold, and only ends pods.
     request = reclaims.request_on(node) if since is not None else None
@@ -94,7 +96,8 @@ def _ours(machine: MachineView, found: Known[NodeView]) -> NodeView | None:
 
 def _lent_since(obs: Observation, ours: NodeView | None, now: datetime) -> datetime | None:
     """Return since when the host is lent. A Node that is open at first sight is lent from then on."""
-    stored, seen = obs.machine.status.lent_since, value_of(obs.node)
+    stored = obs.machine.status.lent_since
+    seen = value_of(obs.node)
     if isinstance(obs.node, Unknown):
         return stored
     if seen is None or _is_back(obs.machine, seen):

@@ -16,7 +16,8 @@ from fivespot.core.decision.records import last_node, reclaim_record
 def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason: str, message: str) -> Plan:
     """Return the plan. Where the taint has failed, it adds a cordon, and it ends and reports the pods."""
     urgent = pods.must_end_now(context, node)
-    unwanted, may_act = pods.unwanted(context), urgent or context.paused_by is None
+    unwanted = pods.unwanted(context)
+    may_act = urgent or context.paused_by is None
     failed = context.stripped or any(not pod.deleting for pod in unwanted)
     plan = keep(context, node, state, reason, message, close=failed and may_act)
     ends, wakes = pods.next_ends(context, node, urgent=urgent) if may_act else ((), ())

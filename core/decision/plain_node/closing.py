@@ -87,7 +87,8 @@ def awaits_first_answer(target: Target, verdict: Verdict) -> bool:
 
 def _awaits_answer(context: PlainContext, step: DrainStep, node: NodeView) -> Plan | None:
     """Spare the pods while a new provider may still answer. It is often applied together with the machine."""
-    started, deadline = step.shutdown.started_at, step.shutdown.drain_deadline
+    started = step.shutdown.started_at
+    deadline = step.shutdown.drain_deadline
     if not awaits_first_answer(context.target, context.verdict):
         return None
     if started is None or deadline is None:
@@ -121,18 +122,23 @@ def _timed_out(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
     deletions = [*overdue_deletions(step.drain, node), *cut_short(context, node)]
     is_over = not deletions and context.removal_time >= until
     end = steps.give_back(context, node, reclaim_record(context)) if is_over else ()
-    text, actions = messages.closing(node.name, drain_timed_out(step.left)), best_effort(*deletions, *end)
+    text = messages.closing(node.name, drain_timed_out(step.left))
+    actions = best_effort(*deletions, *end)
     return leaving(context, step.shutdown, reasons.NODE_DRAIN_TIMED_OUT, text, actions, wakes=(until,))
 
 
 def _stop(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     """Close the Node and delete its pods at once, even during a pause. A refused taint saves no pod."""
-    request, pods, text = context.facts.requested, context.obs.pods, context.target.why
+    request = context.facts.requested
+    pods = context.obs.pods
+    text = context.target.why
     record = new_reclaim(context, request, node) if request is not None else reclaim_record(context)
     until: datetime | None = None
     if record is not None and reclaims.in_progress(record):
         step = stop_step(context, shutdown, record)
-        shutdown, record, until = step.shutdown, step.record, step.until
+        shutdown = step.shutdown
+        record = step.record
+        until = step.until
         text = reclaim_in_progress(record.reason)
     work: tuple[Action, ...] = (
         *steps.close(context, node),

@@ -101,7 +101,8 @@ def _returned(context: PlainContext, plan: Plan) -> Plan:
 
 def _as_stored(context: PlainContext, state: Existence | None, reason: str, message: str) -> Plan:
     """Return a plan without actions. While the host may be lent, status keeps what it knows of the loan."""
-    status, lent = context.status, context.keeps_host
+    status = context.status
+    lent = context.keeps_host
     return Plan(
         state=state,
         reason=reason,
@@ -114,7 +115,8 @@ def _as_stored(context: PlainContext, state: Existence | None, reason: str, mess
 
 
 def _unreadable(context: PlainContext, why: Unknown) -> Plan:
-    name, status = context.machine.intent.node_name, context.status
+    name = context.machine.intent.node_name
+    status = context.status
     # The first list may only be slow. The conditions report a fault in any case.
     joins = context.target.up and why.reason == reasons.CHILD_CLUSTER_UNREACHABLE
     state = None if status.phase is not None else Existence.JOINING if joins else Existence.FAILING
@@ -132,7 +134,8 @@ def _unreadable(context: PlainContext, why: Unknown) -> Plan:
 
 def _left_alone(context: PlainContext) -> Plan:
     """Report a Node that does not exist, or that the machine may not touch."""
-    meta, seen = context.machine.metadata, value_of(context.obs.node)
+    meta = context.machine.metadata
+    seen = value_of(context.obs.node)
     missing = Refusal(reasons.NODE_NOT_FOUND, messages.not_found(context.machine.intent.node_name))
     reason, message = (refusal(meta, seen) if seen is not None else None) or missing
     if seen is None and not context.may_join and not meta.deleting:
@@ -171,7 +174,8 @@ def _leave(context: PlainContext, node: NodeView) -> Plan:
 
 def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
     """Extend the plan of a deleted machine. After too long, remove its finalizer, or tell the user how."""
-    meta, drop = context.machine.metadata, drop_finalizer(context)
+    meta = context.machine.metadata
+    drop = drop_finalizer(context)
     if drop is None or meta.deleting_since is None or context.paused_by is not None or plan.confirm:
         return plan
     allowed = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds)
@@ -189,6 +193,7 @@ def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
 
 def findings_of(context: PlainContext, _plan: Plan) -> Findings:
     """Return what the report needs to know about the Node."""
-    machine, other = context.machine, context.obs.same_host
+    machine = context.machine
+    other = context.obs.same_host
     shared_with = messages.node_shared(machine.metadata.key, other, machine.intent.node_name) if other else ""
     return Findings(lent_since=context.lent_since, host_shared=shared_with)

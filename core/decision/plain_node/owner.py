@@ -88,7 +88,8 @@ def _keeps_ignoring_trigger(it: _Seen) -> bool:
 
 
 def _while_draining(it: _Seen) -> bool:
-    beat, removal = it.obs.heartbeat, it.obs.machine.status.shutdown
+    beat = it.obs.heartbeat
+    removal = it.obs.machine.status.shutdown
     if not it.away or beat is None or not beat.renewed or beat.age >= _ANSWER_COUNTS:
         return True
     # Only an answer after its start cancels a removal, and none starts during a pause.
@@ -108,13 +109,16 @@ def owner_facts(
     obs: Observation, node: NodeView | None, since: datetime | None, now: datetime, policy: Policy
 ) -> HostReport:
     """Return what our Node says. `since` is the beginning of its loan, and None without one."""
-    machine, away_for = obs.machine, obs.machine.intent.away_for
+    machine = obs.machine
+    away_for = obs.machine.intent.away_for
     if node is None:
         return last_report(machine, now) if isinstance(obs.node, Unknown) else SILENT
     if (kept_until := _kept_until(machine, node, now)) is not None or away_for is None:
         return HostReport(kept_until, is_read=True)
-    state, answer = _state_of(machine, node, since), _answer(machine, node, now)
-    away, too_late = answer is not None and answer.is_away, None
+    state = _state_of(machine, node, since)
+    answer = _answer(machine, node, now)
+    away = answer is not None and answer.is_away
+    too_late = None
     if state is _State.OPENING and since is not None and since <= now:
         too_late = later(since, _ANSWER_COUNTS if away else policy.scan_wait)
     asked_until = keys.WANTED_UNTIL.on(node)
@@ -155,6 +159,8 @@ def _kept_until(machine: MachineView, node: NodeView, now: datetime) -> datetime
 
 def _answer(machine: MachineView, node: NodeView, now: datetime) -> Heartbeat | None:
     """Return the heartbeat if it answers the present question."""
-    spec, away_for, beat = machine.spec, machine.intent.away_for, keys.HEARTBEAT.on(node)
+    spec = machine.spec
+    away_for = machine.intent.away_for
+    beat = keys.HEARTBEAT.on(node)
     current = away_for is not None and node.annotations.get(names.AWAY_FOR) == away_for.text
     return beat if spec and beat and current and is_asked(node, now) and is_confirmed(spec, beat) else None

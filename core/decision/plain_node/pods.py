@@ -97,7 +97,8 @@ def next_ends(
 ) -> tuple[list[EvictPod | DeletePod], list[datetime]]:
     """Return what ends the unwanted pods now, and when to look again."""
     ends: list[EvictPod | DeletePod] = [*cut_short(context, node)]
-    pods, now = unwanted(context), context.removal_time
+    pods = unwanted(context)
+    now = context.removal_time
     wakes = [_deadline(context, pod) for pod in pods]
     if urgent:
         uids = {pod.uid for pod in pods}
@@ -105,7 +106,8 @@ def next_ends(
         wakes += [at for pod, at in stop_times(context) if pod.uid in uids]
     else:
         for pod in pods:
-            deadline, returning = _deadline(context, pod), back_off(context, pod, LONGEST_WAIT)
+            deadline = _deadline(context, pod)
+            returning = back_off(context, pod, LONGEST_WAIT)
             drain = drain_of(node, [pod], (), deadline=deadline, now=now, returning=returning)
             ends += overdue_deletions(drain, node) if now >= deadline else evictions(context, drain, node)
             wakes += [entry.evicted_at for entry in returning]

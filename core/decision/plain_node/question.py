@@ -31,8 +31,10 @@ def unless_expired(facts: Facts, verdict: Verdict) -> Facts:
 
 def owner_annotations(context: ReconcileContext, node: NodeView, step: NodeStep) -> dict[str, str | None]:
     """Return the annotations about the owner that the Node should have after a step. None removes one."""
-    away_for, kept_until = context.machine.intent.away_for, context.facts.need.host.kept_until
-    text, question = away_for.text if away_for else None, _question(context, node)
+    away_for = context.machine.intent.away_for
+    kept_until = context.facts.need.host.kept_until
+    text = away_for.text if away_for else None
+    question = _question(context, node)
     annotations = {names.AWAY_FOR: text, names.WANTED_UNTIL: question}
     if (spec := context.machine.spec) is not None:
         annotations |= spec.trigger_annotations
@@ -57,7 +59,8 @@ def _question(context: ReconcileContext, node: NodeView) -> str | None:
 
     The end silences the agent also if no controller runs then.
     """
-    facts, hold = context.facts, context.facts.need.reclaim
+    facts = context.facts
+    hold = context.facts.need.reclaim
     if context.machine.intent.away_for is None or facts.need.keeping or not offer_of(facts).up:
         return None
     if (hold is not None and hold.ends.absence is None) or _has_expired(facts, context.verdict):
@@ -69,7 +72,8 @@ def _question(context: ReconcileContext, node: NodeView) -> str | None:
 
 def _end_of_offer(facts: Facts, verdict: Verdict) -> datetime | None:
     """Return when the machine's time has certainly ended; None if no end is announced."""
-    offer, status = offer_of(facts), facts.obs.machine.status
+    offer = offer_of(facts)
+    status = facts.obs.machine.status
     end = offer.until if offer.decider is Decider.OVERRIDE else announced_end(verdict, status)
     return later(end, OVERDUE).replace(microsecond=0) if end is not None else None
 

@@ -64,7 +64,8 @@ def _wakes_up(context: ReconcileContext) -> bool:
 
 def _earliest_loan(context: ReconcileContext, opens: datetime | None) -> datetime | None:
     """Return when a loan can begin if the owner is away; None if unknown. The next window `opens` then."""
-    facts, now = context.facts, context.now
+    facts = context.facts
+    now = context.now
     hold = facts.need.reclaim
     waits = (
         *_waits_of_offer(facts, opens),

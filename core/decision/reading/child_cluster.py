@@ -29,7 +29,8 @@ _NODE_KEYS = frozenset(
 def read_node(document: Mapping[str, Any]) -> NodeView:
     """Read a Node."""
     metadata = decode_metadata(document.get("metadata"))
-    spec, status = part(document, "spec"), part(document, "status")
+    spec = part(document, "spec")
+    status = part(document, "status")
     ready = condition_status(status, "Ready")
     return NodeView(
         name=metadata.name,

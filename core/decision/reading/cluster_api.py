@@ -28,7 +28,8 @@ def read_cluster(document: Mapping[str, Any]) -> ClusterView:
 
 def read_capi_machine(document: Mapping[str, Any]) -> CapiMachineView:
     """Read a CAPI Machine of either API version."""
-    spec, status = part(document, "spec"), part(document, "status")
+    spec = part(document, "spec")
+    status = part(document, "status")
     return CapiMachineView(
         metadata=decode_metadata(document.get("metadata")),
         api_version=text_of(document, "apiVersion"),
@@ -86,7 +87,8 @@ def _unhealthy(status: Mapping[str, Any]) -> str:
 def read_dependent(document: Mapping[str, Any]) -> DependentView:
     """Read a bootstrap or infrastructure object of any kind."""
     metadata = decode_metadata(document.get("metadata"))
-    spec, status = part(document, "spec"), part(document, "status")
+    spec = part(document, "spec")
+    status = part(document, "status")
     return DependentView(
         metadata=metadata,
         api_version=text_of(document, "apiVersion"),

@@ -97,7 +97,8 @@ def _with_allowed_kinds(
     status: ScheduledMachineStatus, allowed: AllowedGroups | None
 ) -> ScheduledMachineStatus:
     """Return the status without references to kinds that no spec may embed: they would be read."""
-    of_bootstrap, of_host = status.bootstrap_ref, status.infrastructure_ref
+    of_bootstrap = status.bootstrap_ref
+    of_host = status.infrastructure_ref
     if allowed is None:
         return status
     if of_bootstrap is not None and group_of(of_bootstrap.api_version) not in allowed.bootstrap:
@@ -137,7 +138,8 @@ def _intent_of_invalid(raw: Any) -> Intent:
         return decode_or(fields[name], model, default) if fields.get(name) is not None else default
 
     timeout = _DEFAULTS.graceful_shutdown_timeout
-    commands, reclaim = fields.get("killIfCommands"), fields.get("reclaim")
+    commands = fields.get("killIfCommands")
+    reclaim = fields.get("reclaim")
     return Intent(
         enabled=read("enabled", bool, _DEFAULTS.enabled),
         kill_switch=read("killSwitch", bool, _DEFAULTS.kill_switch),

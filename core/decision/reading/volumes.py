@@ -27,9 +27,11 @@ def blocking_volumes(
 ) -> tuple[str, ...]:
     """Return the volumes to wait for. `pods` stay on the Node; `attached` has None for a deleted volume."""
     kept = {f"{pod.namespace}/{claim}" for pod in pods for claim in pod.claims}
-    left, listed = set[str](), set(node.volumes_attached)
+    left = set[str]()
+    listed = set(node.volumes_attached)
     for name, volume in attached.items():
-        csi, claim = part(part(volume, "spec"), "csi"), part(part(volume, "spec"), "claimRef")
+        csi = part(part(volume, "spec"), "csi")
+        claim = part(part(volume, "spec"), "claimRef")
         # The Node lists the same volume under its CSI name.
         listed.discard(f"kubernetes.io/csi/{csi.get('driver')}^{csi.get('volumeHandle')}")
         if f"{claim.get('namespace')}/{claim.get('name')}" not in kept:

@@ -66,7 +66,8 @@ def restored_hold(context: ReconcileContext) -> Reclaim | None:
     """Return the hold that only an annotation has; None if there is none, or if it is released."""
     if reclaims.held(context.status.reclaim) or reclaims.in_progress(context.status.reclaim):
         return None
-    own, text = _copy_on(context.machine), context.hold_on_host
+    own = _copy_on(context.machine)
+    text = context.hold_on_host
     of_host = _read(text) if text is not None else None
     if of_host is not None:
         reason = ends_of_hold(context.machine, of_host.reason).reason_for_host
@@ -84,7 +85,8 @@ def copy_for_host(context: ReconcileContext, record: Reclaim | None) -> str | No
 
 
 def _hold_from(context: ReconcileContext, copy: _Copy) -> Reclaim | None:
-    machine, stored = context.machine, context.status.reclaim
+    machine = context.machine
+    stored = context.status.reclaim
     if copy.observed_at and stored and any(past.observed_at == copy.observed_at for past in stored.history):
         # Status has released this hold, and the annotation could not be removed before.
         return None
@@ -106,7 +108,9 @@ def has_outdated_copy(context: ReconcileContext) -> bool:
 
 def copy_hold(context: ReconcileContext) -> tuple[CopyHold, ...]:
     """Return the action that makes the annotation agree with status, if it does not."""
-    meta, record, text = context.machine.metadata, reclaim_record(context), None
+    meta = context.machine.metadata
+    record = reclaim_record(context)
+    text = None
     if record is not None and record.state is not None:
         copy = _Copy(
             observed_at=record.observed_at,

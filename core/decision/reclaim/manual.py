@@ -47,10 +47,12 @@ class ReclaimedMachine:
 
 def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
     """Return the reclaim that keeps a machine out of its cluster; None if there is none."""
-    stored, meta = machine.status.reclaim, machine.metadata
+    stored = machine.status.reclaim
+    meta = machine.metadata
     if stored is None or stored.observed_at is None or not (in_progress(stored) or held(stored)):
         return None
-    ends, kept_until = ends_of_hold(machine, stored.reason), stored_keeping(machine)
+    ends = ends_of_hold(machine, stored.reason)
+    kept_until = stored_keeping(machine)
     named = f" ({format_instant(kept_until)})" if kept_until is not None and ends.keeping else ""
     return ReclaimedMachine(
         namespace=meta.namespace,
@@ -84,7 +86,8 @@ def node_to_ask(machine: MachineView) -> tuple[str, str]:
     Raises:
         FivespotError: a request would have no effect; the message says why, and what to do.
     """
-    meta, node = machine.metadata, machine.status.node_ref
+    meta = machine.metadata
+    node = machine.status.node_ref
     reclaim = reclaimed(machine)
     if reclaim is not None:
         problem = f"{'is leaving' if reclaim.leaving else 'has left'} the cluster already: {reclaim.reason}"

@@ -53,7 +53,8 @@ def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | Non
     asked = request.at
     if created is None or asked is None or asked >= created:
         return False
-    record, recorded = status.reclaim, status.machine_ref
+    record = status.reclaim
+    recorded = status.machine_ref
     uid = capi.metadata.uid if capi is not None else recorded.uid if recorded is not None else None
     if record is not None and record.stale_cleared_for == uid:
         return record.requested_at == request.requested_at
@@ -90,7 +91,8 @@ def is_requested(machine: MachineView, node: NodeView | None) -> bool:
 
 def received_at(machine: MachineView, node: NodeView, now: datetime) -> datetime | None:
     """Return since when the request on the Node has waited; None if it is new, or if that is unknown."""
-    status, since = machine.status, node.requested_at
+    status = machine.status
+    since = node.requested_at
     starts = (machine.metadata.created_at, status.last_scheduled_time)
     lent = status.machine_ref or status.lent_since
     if since is None or lent is None or since < max(filter(None, starts), default=since):

@@ -30,7 +30,8 @@ _BLOCKS_PODS: Final = frozenset({*PRESSURES.values(), reasons.NODE_OUT_OF_SERVIC
 
 def next_record(context: ReconcileContext, status: ScheduledMachineStatus) -> MachineRecord:
     """Return the record for a new status that is written anyway. A damaged record starts anew."""
-    now, stored = context.now.replace(microsecond=0), context.status.record
+    now = context.now.replace(microsecond=0)
+    stored = context.status.record
     state = _state_in(context, status)
     if stored is None or not is_sound(stored):
         stored = MachineRecord(counted_until=now, use=Use.NOT_OFFERED.value)
@@ -110,7 +111,8 @@ def _offer_changes_at(context: ReconcileContext, status: ScheduledMachineStatus)
 
 
 def _seen_now(context: ReconcileContext, state: UseAndReason) -> SeenNow:
-    node, answered_at = value_of(context.node), context.verdict.last_transition
+    node = value_of(context.node)
+    answered_at = context.verdict.last_transition
     is_same_loan = context.keeps_host and context.loan_began == context.status.last_scheduled_time
     return SeenNow(
         state,

@@ -90,7 +90,8 @@ def _lost_sight_at(
 
 def _watched(record: MachineRecord, now: datetime, present: SeenNow | None) -> Iterator[Stretch]:
     """A window begins and ends with the provider's answer. The write of the status may come later."""
-    before, at = state_of(record), present.answered_at if present is not None else None
+    before = state_of(record)
+    at = present.answered_at if present is not None else None
     if present is None or at is None or not max(record.counted_until, now - OVERDUE) < at < now:
         yield Stretch(now, before)
     elif before.is_offered and present.state.use is Use.NOT_OFFERED:
@@ -105,7 +106,9 @@ def _unwatched(
     record: MachineRecord, lost_at: datetime, now: datetime, present: SeenNow
 ) -> Iterator[Stretch]:
     """The offer is known until its announced change, and since the provider's last change."""
-    before, after, due = state_of(record), present.state, record.offer_changes_at
+    before = state_of(record)
+    after = present.state
+    due = record.offer_changes_at
     was_lent = (
         before == _LENT
         and present.has_stayed_open

@@ -67,7 +67,9 @@ def _has_sound_sums(period: Period) -> bool:
 
 def with_stretches(record: MachineRecord, stretches: Iterable[Stretch]) -> MachineRecord:
     """Return the record with these stretches in its sums. They begin at `countedUntil`."""
-    windows, months, start = list(record.windows), list(record.months), record.counted_until
+    windows = list(record.windows)
+    months = list(record.months)
+    start = record.counted_until
     for end, state in stretches:
         if end > start and state.use is not Use.NOT_OFFERED:
             _add_to_windows(windows, start, end, state)

@@ -53,11 +53,13 @@ class Sources:
 def conditions_of(sources: Sources, phase: str | None) -> tuple[tuple[Condition, ...], tuple[Event, ...]]:
     """Return the new conditions and their Events. Conditions that others set stay, if there is room."""
     context = sources.context
-    stored, news = context.status.conditions, False
+    stored = context.status.conditions
+    news = False
     found = {entry.type: entry for entry in stored}
     events = []
     for of_type, state_of, is_removed, warns in _TABLE:
-        state, before = state_of(sources), found.get(of_type)
+        state = state_of(sources)
+        before = found.get(of_type)
         if state is None:
             if before is not None and is_removed(sources):
                 del found[of_type]
@@ -78,7 +80,8 @@ def conditions_of(sources: Sources, phase: str | None) -> tuple[tuple[Condition,
 
 def _store(context: ReconcileContext, found: dict[str, Condition], of_type: str, new: ConditionState) -> bool:
     """Put a condition into `found`, and return whether it is new. Its time changes only with its status."""
-    old, generation = found.get(of_type), context.machine.metadata.generation
+    old = found.get(of_type)
+    generation = context.machine.metadata.generation
     if old and (old.status, old.reason, old.message) == new and old.observed_generation == generation:
         return False
     # metav1.Time has no microseconds, and the difference would cause another write.
@@ -96,7 +99,8 @@ def _store(context: ReconcileContext, found: dict[str, Condition], of_type: str,
 
 def _provider_events(context: ReconcileContext) -> tuple[Event, ...]:
     """Return an Event for a provider that has become unsteady or unreadable."""
-    stored, spot = context.status.spot_schedule, context.spot
+    stored = context.status.spot_schedule
+    spot = context.spot
     unsteady = spot.ignored_answer is not None and (stored is None or stored.ignored_answer is None)
     lost = stored is not None and stored.resolved and not spot.resolved
     if spot.reason is None or not (unsteady or lost) or not context.may_join:
@@ -117,7 +121,8 @@ def _override_events(context: ReconcileContext) -> tuple[Event, ...]:
 
 
 def _scheduled(sources: Sources) -> ConditionState:
-    target, override = sources.context.target, sources.context.facts.override
+    target = sources.context.target
+    override = sources.context.facts.override
     text = sources.plan.scheduled or target.why
     if isinstance(override, InvalidSpec):
         text = f"{text}; {override}"
@@ -131,7 +136,8 @@ def _scheduled(sources: Sources) -> ConditionState:
 
 
 def _resolved(sources: Sources) -> ConditionState | None:
-    context, spot = sources.context, sources.context.spot
+    context = sources.context
+    spot = sources.context.spot
     if spot.reason is None or (context.verdict.active is None and spot is context.status.spot_schedule):
         return None
     overdue = overdue_at(context.verdict)
@@ -148,7 +154,8 @@ def _machine_ready(sources: Sources) -> ConditionState | None:
 
 
 def _references_valid(sources: Sources) -> ConditionState:
-    context, obs = sources.context, sources.context.obs
+    context = sources.context
+    obs = sources.context.obs
     if context.machine.problems:
         return ConditionState("False", reasons.REFERENCES_INVALID, str(context.machine.problems[0]))
     if obs.failure is not None and obs.failure.reason == reasons.REFERENCES_INVALID:
@@ -179,7 +186,8 @@ def _reclaim_honoured(sources: Sources) -> ConditionState | None:
 
     Leave it on the Node: an agent that still sees the program would write it again and again.
     """
-    request, machine = sources.context.request, sources.context.machine
+    request = sources.context.request
+    machine = sources.context.machine
     if request is None or machine.intent.reclaim_enabled or sources.plan.clear:
         return None
     if reclaims.in_progress(machine.status.reclaim) or reclaims.held(machine.status.reclaim):

@@ -19,7 +19,8 @@ from fivespot.core.decision.want.verdict import is_punctual
 
 def unwanted_since(context: ReconcileContext) -> datetime | None:
     """Return the time of the first cause of a graceful removal that status lacks; None if unknown."""
-    scheduled, machine = condition(context.status.conditions, reasons.SCHEDULED), context.machine
+    scheduled = condition(context.status.conditions, reasons.SCHEDULED)
+    machine = context.machine
     if scheduled is None or scheduled.status != "True":
         return None
     override = context.facts.override
@@ -32,7 +33,9 @@ def unwanted_since(context: ReconcileContext) -> datetime | None:
 
 def urgent_since(context: ReconcileContext) -> datetime | None:
     """Return the time of a kill switch or a reclaim request that status lacks; None if unknown."""
-    machine, status, node = context.machine, context.status, context.joined
+    machine = context.machine
+    status = context.status
+    node = context.joined
     if status.shutdown is not None and status.shutdown.manner is Manner.NOW:
         return None
     edited = machine.metadata.generation != status.observed_generation
@@ -47,7 +50,8 @@ def urgent_since(context: ReconcileContext) -> datetime | None:
 
 def _first(context: ReconcileContext, *times: datetime | None) -> datetime | None:
     """Return the earliest time at which the recorded loan lasted, by the clock of the removal."""
-    status, scheduled = context.status, condition(context.status.conditions, reasons.SCHEDULED)
+    status = context.status
+    scheduled = condition(context.status.conditions, reasons.SCHEDULED)
     if not context.is_recorded or scheduled is None:
         return None
     starts = (context.machine.metadata.created_at, status.last_scheduled_time, scheduled.last_transition_time)
@@ -58,7 +62,8 @@ def _first(context: ReconcileContext, *times: datetime | None) -> datetime | Non
 
 def _closed_at(context: ReconcileContext) -> datetime | None:
     """Return since when neither the provider nor an override wants the machine."""
-    status, override = context.status, context.facts.override
+    status = context.status
+    override = context.facts.override
     if context.schedule.active or status.spot_schedule is None:
         return None
     ends = [_provider_closed_at(context)] if status.spot_schedule.active is not False else []
@@ -76,8 +81,10 @@ def _closed_at(context: ReconcileContext) -> datetime | None:
 
 def _provider_closed_at(context: ReconcileContext) -> datetime | None:
     """Return when the provider's stored answer, active, ended."""
-    verdict, stored = context.verdict, context.status.spot_schedule
-    reference, announced = context.machine.intent.schedule, context.status.next_cleanup
+    verdict = context.verdict
+    stored = context.status.spot_schedule
+    reference = context.machine.intent.schedule
+    announced = context.status.next_cleanup
     if verdict.active is not False or stored is None or reference is None:
         return None
     changed = verdict.last_transition or announced

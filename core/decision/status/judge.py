@@ -140,7 +140,8 @@ def due_back(status: ScheduledMachineStatus) -> datetime | None:
         # Releases without AsWanted stored no returnDeadline.
         end = None if condition(status.conditions, reasons.AS_WANTED) else status.shutdown.deadline
     else:
-        end, spot = status.next_cleanup, status.spot_schedule
+        end = status.next_cleanup
+        spot = status.spot_schedule
         began = spot.last_transition_time if spot is not None else None
         # A provider may leave an announcement in the past, after the change that it announced.
         if decided_by_override(status) or (end and began and began >= end):

@@ -44,7 +44,8 @@ class Tally:
 def tally(before: ScheduledMachineStatus, after: ScheduledMachineStatus, events: Iterable[Event]) -> Tally:
     """Return what to count after `after` replaced `before`, with these Events."""
     told = {event.reason for event in events}
-    answered, answers = before.spot_schedule, after.spot_schedule
+    answered = before.spot_schedule
+    answers = after.spot_schedule
     was = answered.active if answered is not None else None
     now = answers.active if answers is not None else None
     return Tally(

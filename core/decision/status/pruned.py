@@ -34,7 +34,8 @@ class Pruned:
         """Return `status` with the lost values; a field that has changed since then stays as it is."""
         lost: dict[str, Any] = {}
         for field in attrs.fields(ScheduledMachineStatus):
-            sent, stored = getattr(self.sent, field.name), getattr(self.stored, field.name)
+            sent = getattr(self.sent, field.name)
+            stored = getattr(self.stored, field.name)
             if sent != stored == getattr(status, field.name):
                 lost[field.name] = sent
         return attrs.evolve(status, **lost)

@@ -44,7 +44,8 @@ class Report:
 
 def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
     """Return the new status. Fields whose source could not be read stay as stored."""
-    failure, failed_until = context.obs.failure, None
+    failure = context.obs.failure
+    failed_until = None
     # A failed set-up of the agent or copy of the hold is logged and retried, but does not change the phase.
     if failure is not None and failure.kind not in (StepKind.AGENT, StepKind.COPY_HOLD):
         plan, failed_until = _overlay_failure(context, plan, failure)
@@ -58,7 +59,8 @@ def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
         message = f"{plan.message}; {context.target.why}"
     if plan.clear and plan.message and (missed := found.host_reset) is not None:
         message = f"{missed.message}; {message}"
-    due_back, agent = return_of(context, node_stays=found.node_stays), agent_readiness(context)
+    due_back = return_of(context, node_stays=found.node_stays)
+    agent = agent_readiness(context)
     plan, pressure_at = with_node_that_takes_no_pods(context, plan)
     state = ConditionState("True" if ready else "False", plan.reason, message or "")
     conditions, told = conditions_of(Sources(context, plan, found, state, due_back.condition, agent), phase)
@@ -99,7 +101,8 @@ def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
     changed = status != stored
     throttled_until = _throttled_until(context, status) if changed else None
     if throttled_until is not None:
-        status, changed = stored, False
+        status = stored
+        changed = False
     if changed and context.obs.keeps_record:
         status = attrs.evolve(status, record=next_record(context, status))
     return Report(
@@ -180,7 +183,8 @@ def _next_changes(context: ReconcileContext) -> tuple[datetime | None, datetime 
 
     The latter two stay as stored while the provider cannot be read.
     """
-    verdict, target = context.verdict, context.target
+    verdict = context.verdict
+    target = context.target
     opens = verdicts.announced_start(verdict, context.status)
     if verdict.active is None:
         closes = context.status.next_cleanup
@@ -212,7 +216,8 @@ def _next_loan(
 
 def _throttled_until(context: ReconcileContext, status: ScheduledMachineStatus) -> datetime | None:
     """Return when to write a status in which only the next transition has changed; None to write now."""
-    stored, written = context.status, context.obs.status_written_at
+    stored = context.status
+    written = context.obs.status_written_at
     if written is None or written > context.now:
         return None
     due = later(written, context.policy.next_transition_interval)

@@ -117,8 +117,10 @@ def facts_of(
     `begun`: the host is lent, but status does not say so yet. `lent`: it may be. Without any answer it stays
     so, unless only an override has lent it, or its removal has begun.
     """
-    status, reference = obs.machine.status, obs.machine.intent.schedule
-    verdict, due = verdict_of(obs.provider, reference), status.next_activation or status.next_cleanup
+    status = obs.machine.status
+    reference = obs.machine.intent.schedule
+    verdict = verdict_of(obs.provider, reference)
+    due = status.next_activation or status.next_cleanup
     spot = spot_schedule(
         verdict, status.spot_schedule, reference, now, begun=begun, due=due, window=policy.unsteady_window
     )

@@ -49,7 +49,9 @@ def later_term_warnings(first: date, today: date) -> Iterator[str]:
 
 def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:
     """Yield a warning for the events that are cut at each end, and one for the years without an event."""
-    events, zone, (begins, ends) = calendar.events, calendar.zone, calendar.known()
+    events = calendar.events
+    zone = calendar.zone
+    (begins, ends) = calendar.known()
     for edge, side in ((begins, f"before {calendar.first}"), (ends, f"after {calendar.last}")):
         if cut := [event for event in events if event.start < edge < event.end]:
             names = ", ".join(dict.fromkeys(event.label for event in cut))

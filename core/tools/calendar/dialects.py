@@ -45,7 +45,8 @@ def instant_meant(at: date, zone: tzinfo, clock: time) -> datetime:
 def whole_minutes(start: datetime, end: datetime, home: tzinfo) -> tuple[datetime, datetime]:
     """Return the UTC minutes that an event touches. An end at 23:59, in its zone or `home`, is midnight."""
     until_midnight = _LAST_MINUTE in (end.time(), end.astimezone(home).time())
-    start, end = start.astimezone(UTC), end.astimezone(UTC)
+    start = start.astimezone(UTC)
+    end = end.astimezone(UTC)
     if start >= end:
         return start.replace(second=0), start.replace(second=0)
     return start.replace(second=0), end.replace(second=0) + _MINUTE * bool(end.second or until_midnight)

@@ -39,7 +39,8 @@ def minute_of(day: date, local: datetime, shown: str) -> int:
 def change(shape: Shape, usual: Shape) -> dict[str, Any]:
     """Return the override that turns a day with the usual windows into one with the windows of `shape`."""
     if shape:
-        opening, closing = shape[0][0], shape[-1][1]
+        opening = shape[0][0]
+        closing = shape[-1][1]
         for cut in ({"close": closing}, {"open": opening}, {"open": opening, "close": closing}):
             if all(0 <= edge <= DAY_MINUTES for edge in cut.values()) and shape == _cut(usual, **cut):
                 return {name: _clock(edge) for name, edge in cut.items()}

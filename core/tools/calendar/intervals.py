@@ -46,7 +46,8 @@ def clipped(intervals: Iterable[Interval], start: datetime, end: datetime) -> li
 
 def within(intervals: Sequence[Interval], start: datetime, end: datetime) -> list[Interval]:
     """Return the same as `clipped` for merged intervals, without reading them all."""
-    first, last = bisect_right(intervals, start, key=itemgetter(1)), bisect_left(intervals, (end,))
+    first = bisect_right(intervals, start, key=itemgetter(1))
+    last = bisect_left(intervals, (end,))
     return clipped(intervals[first:last], start, end)
 
 

@@ -51,7 +51,8 @@ def around_sessions(calendar: SessionCalendar, margins: Margins, *, active: bool
     """
     if active and not margins:
         return calendar
-    zone, sessions = calendar.zone, dict(calendar.sessions)
+    zone = calendar.zone
+    sessions = dict(calendar.sessions)
     # Margins of the days beside the range may reach into it. Take an unknown day from the nearest week.
     for day, shift in ((calendar.first - _DAY, -_WEEK), (calendar.last + _DAY, _WEEK)):
         usual = tuple((start + shift, end + shift) for start, end in sessions.get(day - shift, ()))

@@ -61,7 +61,9 @@ class CalendarOrigin:
 
     def options(self) -> tuple[Days, str, Margins]:
         """Return the days, one of `DURING`, and the margins. Raise InvalidSpec for an invalid annotation."""
-        days, margins, during = self._days(), self._margins(), self.annotations.get(CALENDAR_DURING, "open")
+        days = self._days()
+        margins = self._margins()
+        during = self.annotations.get(CALENDAR_DURING, "open")
         if during not in DURING:
             raise self._invalid(CALENDAR_DURING, f"write one of {', '.join(DURING)}")
         return days, during, margins

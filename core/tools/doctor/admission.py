@@ -45,7 +45,9 @@ def enforcement(
     subject: str = SUBJECT,
 ) -> list[CheckResult]:
     """Return a warning for each policy that refuses nothing, or one finding that all are enforced."""
-    installed, names, found = [each["metadata"]["name"] for each in policies], [], []
+    installed = [each["metadata"]["name"] for each in policies]
+    names = []
+    found = []
     for policy in shipped:
         names.append(policy.name)
         fix = f"apply {policy.file} again; until then, {policy.risk}"

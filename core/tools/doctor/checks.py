@@ -101,7 +101,8 @@ def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> CheckResu
         installed: the CRD; None if it may not be read.
     """
     if installed is not None:
-        wanted, found = _schema(crd(kind), kind.version), _schema(installed, kind.version)
+        wanted = _schema(crd(kind), kind.version)
+        found = _schema(installed, kind.version)
         if lacking := list(_lacking(wanted, found, "")):
             effect = f"it lacks {listed(lacking, _MANY)}, which the server drops from every object"
             message = f"the installed CRD is of another version: {effect}"
@@ -267,7 +268,8 @@ def contract(definition: Mapping[str, Any]) -> CheckResult | None:
 
 def providers(found: Providers, now: datetime) -> list[CheckResult]:
     """Check whether each provider in use has an answer, and whether its controller keeps it current."""
-    wrong, well = [], Counter[str]()
+    wrong = []
+    well = Counter[str]()
     for (namespace, reference), provider in sorted(found.items(), key=lambda entry: str(entry[0])):
         subject = f"{reference.kind} {namespace}/{reference.name}"
         verdict = verdict_of(provider, reference)

@@ -38,7 +38,8 @@ class Deployment:
 
 def read_deployment(item: Mapping[str, Any]) -> Deployment:
     """Decode a Deployment that the API server has returned."""
-    spec, status = item["spec"], item.get("status", {})
+    spec = item["spec"]
+    status = item.get("status", {})
     messages = {
         (each["type"], each["status"]): each.get("message", "") for each in status.get("conditions", ())
     }

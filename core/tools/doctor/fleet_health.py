@@ -45,7 +45,8 @@ def problems(
     groups: dict[tuple[CheckLevel, str, str], dict[str, MachineMessage]] = {}
     for given in machines:
         placed = given if isinstance(given, Machine) else Machine(view=given)
-        machine, key = placed.view, placed.key
+        machine = placed.view
+        key = placed.key
         for each in _troubles(placed, providers, now):
             remark = remark_on(machine, each.reason, each.message)
             groups.setdefault((level_of(each.severity), each.reason, ""), {}).setdefault(key, remark)
@@ -113,7 +114,8 @@ def _troubles(placed: Machine, providers: Providers, now: datetime) -> Iterator[
 
 def _context(placed: Machine, providers: Providers, now: datetime) -> ReconcileContext:
     """Return what a controller would want now. It is unknown which objects exist, so the status counts."""
-    machine, reference = placed.view, placed.view.intent.schedule
+    machine = placed.view
+    reference = placed.view.intent.schedule
     provider = providers.get((machine.metadata.namespace, reference), _NOT_READ) if reference else _NOT_READ
     cluster = Present(placed.cluster or ClusterView())
     seen = Observation(
@@ -130,7 +132,8 @@ def _context(placed: Machine, providers: Providers, now: datetime) -> ReconcileC
 
 def _unhandled_change(context: ReconcileContext) -> str:
     """Return why the status should want the opposite; empty if it agrees with the target."""
-    target, since = context.target, context.verdict.last_transition
+    target = context.target
+    since = context.verdict.last_transition
     kept = stored_keeping(context.machine) if context.status.decided_by in _OF_OWNER else None
     if kept is not None and later(kept, OVERDUE) <= context.now:
         return f"the owner's request has ended at {format_instant(kept)}"

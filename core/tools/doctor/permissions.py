@@ -154,7 +154,8 @@ def in_use(
         kinds: (group, plural).
         secrets: (namespace, name).
     """
-    plurals, names = sorted(set(kinds)), sorted(set(secrets))
+    plurals = sorted(set(kinds))
+    names = sorted(set(secrets))
     found: list[Right] = []
     for right in rights:
         if right.resource == EVERY_KIND:

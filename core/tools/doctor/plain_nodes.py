@@ -128,7 +128,8 @@ def _desk(node: Object, spec: ScheduledMachineSpec | None) -> _Desk:
         if spec.reclaim is not None and spec.reclaim.require_agent:
             ours.add(Barrier(AGENT_TAINT))
     recorded = applied_taints(node["metadata"].get("annotations") or {})
-    keys, present = {LENT, *_PASSING, *(each.key for each in recorded)}, set(barriers(node))
+    keys = {LENT, *_PASSING, *(each.key for each in recorded)}
+    present = set(barriers(node))
     ours |= {each for each in present if each.key in keys}
     return _Desk(node, ours, present - ours)
 

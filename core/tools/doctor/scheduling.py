@@ -52,7 +52,8 @@ def selects(pod: Object, node: Object) -> bool:
 
 def matches(term: Object, node: Object) -> bool:
     """Whether a Node meets one term of a node affinity. An empty term matches no Node."""
-    of_labels, of_fields = term.get("matchExpressions", ()), term.get("matchFields", ())
+    of_labels = term.get("matchExpressions", ())
+    of_fields = term.get("matchFields", ())
     return (
         bool(of_labels or of_fields)
         and all(_holds(each, labels_of(node)) for each in of_labels)
@@ -61,12 +62,14 @@ def matches(term: Object, node: Object) -> bool:
 
 
 def _holds(requirement: Object, found: Mapping[str, str]) -> bool:
-    key, operator = requirement["key"], requirement["operator"]
+    key = requirement["key"]
+    operator = requirement["operator"]
     if operator in ("In", "NotIn"):
         return (found.get(key) in requirement["values"]) is (operator == "In")
     if operator in ("Gt", "Lt"):
         try:
-            value, limit = int(found.get(key, "")), int(requirement["values"][0])
+            value = int(found.get(key, ""))
+            limit = int(requirement["values"][0])
         except ValueError:
             return False
         return value > limit if operator == "Gt" else value < limit

@@ -110,7 +110,9 @@ def _followed(provider: Manifest) -> str:
 def _providers(wanted: Output, stored: Mapping[Key, Manifest]) -> tuple[list[Manifest], dict[Key, str]]:
     """Return the providers to print, and why others are not. A composite that stays needs no new members."""
     unvisited = {key_of(each): each for each in wanted.providers}
-    due, printed, kept = list(references_of(wanted.machines[0])), set(), {}
+    due = list(references_of(wanted.machines[0]))
+    printed = set()
+    kept = {}
     while due:
         if (provider := unvisited.pop(key := due.pop(), None)) is None:
             continue
@@ -143,7 +145,8 @@ def _differs(manifest: Manifest, stored: Manifest) -> str:
         return f"{label_of(stored)} is being deleted; run this command again when it is gone"
     if not (fields := differing_fields(manifest, stored)):
         return ""
-    new, old = full_spec(manifest), full_spec(stored)
+    new = full_spec(manifest)
+    old = full_spec(stored)
     if stored["kind"] == MACHINE_KIND and "spec.node" in fields and "node" in new:
         return (
             f"{label_of(stored)} exists for another host, so Node {new['node']['name']} gets no machine; "
@@ -156,7 +159,8 @@ def _differs(manifest: Manifest, stored: Manifest) -> str:
 
 def _lent_by(machine: Manifest, node: NodeView, naming: Sequence[Manifest], *, all_known: bool) -> str:
     """Return why the Node belongs to another machine; empty if it does not."""
-    namespace, consent = machine["metadata"]["namespace"], node.labels.get(CONSENT)
+    namespace = machine["metadata"]["namespace"]
+    consent = node.labels.get(CONSENT)
     for other in naming:
         meta = other["metadata"]
         # With a kubeconfig, the name may mean a Node of another cluster.

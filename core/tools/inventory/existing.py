@@ -63,11 +63,13 @@ def stored_machines(manifests: Sequence[Manifest], existing: Existing) -> list[M
 
 def differing_fields(manifest: Manifest, stored: Manifest) -> list[str]:
     """Return the fields in which the stored object is not as the manifest describes it."""
-    new, old = full_spec(manifest), full_spec(stored)
+    new = full_spec(manifest)
+    old = full_spec(stored)
     fields = [f"spec.{key}" for key in new.keys() | old.keys() if new.get(key) != old.get(key)]
     # An apply keeps the labels and annotations that no apply has set, such as an override.
     for field in ("labels", "annotations"):
-        wanted, has = _texts(manifest, field), _texts(stored, field)
+        wanted = _texts(manifest, field)
+        has = _texts(stored, field)
         applied = wanted.keys() | _texts(last_applied(stored), field).keys()
         if any(wanted.get(key) != has.get(key) for key in applied):
             fields.append(f"metadata.{field}")
@@ -110,7 +112,8 @@ def references_of(body: Manifest) -> Iterator[Key]:
 
 def full_spec(body: Manifest) -> Manifest:
     """Return the spec in one spelling, whether or not a server has added its defaults."""
-    kind, spec = kind_of(body["apiVersion"], body["kind"]), body.get("spec") or {}
+    kind = kind_of(body["apiVersion"], body["kind"])
+    spec = body.get("spec") or {}
     if kind is None:
         return spec
     try:

@@ -47,7 +47,8 @@ def column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:
         f"{'' if column in COLUMNS else 'the label '}{column} is read from the column {heading}"
         for column, heading in sheet.sources.items()
     ]
-    filled, others = filled_columns(sheet.rows), []
+    filled = filled_columns(sheet.rows)
+    others = []
     for name in sorted(filled.difference(sheet.kind.columns, labels, sheet.sources.values())):
         if remedy := _remedy(name, sheet):
             notes.append(warning(f"the column {name} is ignored; {remedy}"))

@@ -68,7 +68,9 @@ def without_own_labels(
     """
     of_sheet = {key for row in rows for key, _ in label_cells(row, label_columns)}.union(keys)
     columns = filled_columns(rows)
-    machine, dropped, own = pattern.machine, set(), set()
+    machine = pattern.machine
+    dropped = set()
+    own = set()
     for place in _PLACES:
         for key, value in (value_at(pattern.machine, *place.split(".")) or {}).items():
             path = (*place.split("."), key)

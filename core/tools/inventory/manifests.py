@@ -33,7 +33,8 @@ def manifests_of(
     Each machine gets the `programs`, before those of its row.
     """
     rows = sheet.rows
-    made, problems = [], []
+    made = []
+    problems = []
     if "namespace" not in pattern.machine["metadata"] and any("namespace" in row.cells for row in rows):
         remedy = "it is empty, unlike in other rows; fill it in, or set --namespace"
         problems += [_problem(file, row, "namespace", remedy) for row in rows if "namespace" not in row.cells]

@@ -22,9 +22,11 @@ _CONSENT_FOLLOWS: Final = "5-Spot touches a Node only after this consent:"
 
 def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
     """Return a warning for the Nodes whose owners work in Windows."""
-    windows, wsl = [], []
+    windows = []
+    wsl = []
     for node in nodes:
-        name, info = node["metadata"]["name"], value_at(node, "status", "nodeInfo") or {}
+        name = node["metadata"]["name"]
+        info = value_at(node, "status", "nodeInfo") or {}
         kernel = str(info.get("kernelVersion")).lower()
         if "windows" in (
             info.get("operatingSystem"),

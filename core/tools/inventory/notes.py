@@ -105,7 +105,8 @@ def _labels(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[
             if key not in dict(pairs):
                 yield f"no label {key}, so -l misses these machines; empty cells", f"line {row.line}"
         for key, text in pairs:
-            case, value = f"{shown(text)} in line {row.line}", as_label(text)
+            case = f"{shown(text)} in line {row.line}"
+            value = as_label(text)
             if not is_label(text):
                 yield f"placeholders that set no label {key}", case
             elif last[key] != text:

@@ -161,7 +161,8 @@ def pattern_in(
     namespace = machine["metadata"].get("namespace") or DEFAULT_NAMESPACE
     schedule = machine["spec"]["schedule"]
     unused = {(one.kind, one.name): one for one in fleet.providers if one.namespace == namespace}
-    wanted, providers = [(schedule["kind"], schedule["name"])], []
+    wanted = [(schedule["kind"], schedule["name"])]
+    providers = []
     while wanted:
         if (provider := unused.pop(wanted.pop(), None)) is not None:
             providers.append(_manifest(provider.body))

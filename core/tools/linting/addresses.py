@@ -40,7 +40,8 @@ def unusable_kind(address: str) -> str:
         interface = ipaddress.ip_interface(text)
     except ValueError:
         return ""
-    ip, network = getattr(interface, "ipv4_mapped", None) or interface.ip, interface.network
+    ip = getattr(interface, "ipv4_mapped", None) or interface.ip
+    network = interface.network
     if kind := next((kind for special, kind in _NETWORKS.items() if ip in special), ""):
         return kind
     # In a network of one or two addresses, all are hosts (RFC 3021). IPv6 has no broadcast.

@@ -98,7 +98,8 @@ def _login(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
 
 
 def _clean_up(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
-    infrastructure, bootstrap = spec.infrastructure_spec, spec.bootstrap_spec.kind
+    infrastructure = spec.infrastructure_spec
+    bootstrap = spec.bootstrap_spec.kind
     commands = (
         "customCleanUpCommands" if infrastructure.api_version.endswith("/v1beta1") else "cleanUpCommands"
     )

@@ -149,7 +149,8 @@ def _advice(
     of: Machine | Provider, field: str, value: Any, text: str, level: Level = Level.WARNING
 ) -> Finding:
     label = of.label if isinstance(of, Provider) else f"ScheduledMachine {of.key}"
-    file, line = of.origin.file, of.origin.line_of(field)
+    file = of.origin.file
+    line = of.origin.line_of(field)
     return Finding(level=level, file=file, line=line, object=label, field=field, value=value, text=text)
 
 
@@ -170,9 +171,13 @@ def _schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
 
 def _ending(provider: Provider, at: datetime) -> Finding | None:
     """Return the finding about a calendar that has ended, or ends soon."""
-    field, level, text = "spec.holidays", Level.NOTE, None
+    field = "spec.holidays"
+    level = Level.NOTE
+    text = None
     if end := calendar_end(provider.body):
-        field, level, text = end.field, Level.WARNING, end.warning(at)
+        field = end.field
+        level = Level.WARNING
+        text = end.warning(at)
     elif provider.kind == CAPITAL_MARKETS.name:
         text = missing_holidays(provider.body["spec"].get("holidays") or (), at)
     return _advice(provider, field, None, text, level) if text else None

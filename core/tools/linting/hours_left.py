@@ -25,7 +25,8 @@ def unknown_hours(
         return _advice(reference, providers.members(namespace), at)
 
     for machine in fleet.machines:
-        spec, key = machine.view.spec, machine.provider_key
+        spec = machine.view.spec
+        key = machine.provider_key
         if spec is None or spec.notice is None or key is None or key not in providers:
             continue
         if found := advice(machine.view.metadata.namespace, spec.schedule):

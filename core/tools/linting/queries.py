@@ -20,7 +20,8 @@ def query_advice(query: str, *, hold_if_empty: bool) -> str | None:
         operator = match[1]
         effect = "returns nothing when it is false, so with onEmpty: Hold the machines never leave"
     elif keeps := comparison_that_keeps_zero(query):
-        operator, effect = keeps, "can return the value 0, which counts as false"
+        operator = keeps
+        effect = "can return the value 0, which counts as false"
     else:
         return None
     text = f"`{operator}` {effect}; write `{operator} bool`, which returns 1 or 0"
@@ -35,7 +36,8 @@ def query_advice(query: str, *, hold_if_empty: bool) -> str | None:
 def comparison_that_keeps_zero(query: str) -> str | None:
     """Return the first comparison of a query that may return a 0, which counts as false; else None."""
     for match in _FILTER.finditer(_without_counts(_NOT_CODE.sub(" ", query))):
-        operator, number = match[1], float(match[2]) if match[2] else None
+        operator = match[1]
+        number = float(match[2]) if match[2] else None
         if (
             operator.startswith("<")
             or (operator == "==" and not number)
@@ -47,7 +49,8 @@ def comparison_that_keeps_zero(query: str) -> str | None:
 
 def _without_counts(code: str) -> str:
     """Drop the arguments of functions that ignore values. There, `bool` would change the count."""
-    kept, depth = "", 0
+    kept = ""
+    depth = 0
     for part in re.split("([()])", code):
         if depth or (part == "(" and _COUNTING.search(kept)):
             depth += (part == "(") - (part == ")")

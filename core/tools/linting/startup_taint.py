@@ -24,7 +24,8 @@ _ENTRIES: Final = {
 
 def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     """Find a machine that requires its agent, and whose bootstrap object lacks the taint."""
-    bootstrap, kind = spec.bootstrap_spec.spec, spec.bootstrap_spec.kind
+    bootstrap = spec.bootstrap_spec.spec
+    kind = spec.bootstrap_spec.kind
     if spec.reclaim is not None and spec.reclaim.require_agent and not has_taint(bootstrap, AGENT_TAINT):
         yield Pitfall(
             field="spec.reclaim.requireAgent",

@@ -28,7 +28,9 @@ def timing_pitfalls(
         return max(lengths, default=None)
 
     for machine in fleet.machines:
-        spec, key, rejoin = machine.view.spec, machine.provider_key, machine.view.intent.rejoin
+        spec = machine.view.spec
+        key = machine.provider_key
+        rejoin = machine.view.intent.rejoin
         if spec is None or key is None or key not in providers:
             continue
         name = spec.schedule.label

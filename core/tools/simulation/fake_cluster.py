@@ -157,7 +157,8 @@ class FakeCluster:
             self.capi = _with_metadata(self.capi, labels=labelled, annotations=annotated)
 
     def _adopt(self, action: act.AdoptOwner) -> None:
-        machine, found = self.machine.metadata, getattr(self, _FIELDS[action.role])
+        machine = self.machine.metadata
+        found = getattr(self, _FIELDS[action.role])
         if found is not None:
             owners = tuple(
                 attrs.evolve(owner, uid=machine.uid) if owner.name == machine.name else owner
@@ -200,7 +201,8 @@ class FakeCluster:
             case act.DeleteNode():
                 if self.node.uid == action.uid:
                     # Kubernetes deletes the pods of a deleted Node.
-                    self.node, self.pods = None, ()
+                    self.node = None
+                    self.pods = ()
             case act.ClearReclaimRequest():
                 self.node = attrs.evolve(self.node, annotations=_merged(annotations, act.NO_REQUEST))
             case _:
@@ -217,7 +219,8 @@ class FakeCluster:
 
     def run_agent(self, now: datetime) -> None:
         """Write what a healthy node agent would."""
-        node, config = self.node, self.agent_config
+        node = self.node
+        config = self.agent_config
         if node and config and (written := agent_writes(config, node, self.owner, now)):
             self.node = attrs.evolve(node, annotations={**node.annotations, **written})
 
@@ -263,7 +266,8 @@ class FakeCluster:
 def cluster_from_status(machine: MachineView, cluster: ClusterView | None, now: datetime) -> FakeCluster:
     """Return the cluster of a machine as its stored status describes it."""
     fake = FakeCluster(machine=machine, cluster=Present(cluster or ClusterView()))
-    status, spec = machine.status, machine.spec
+    status = machine.status
+    spec = machine.spec
     if status.machine_ref is None or spec is None:
         return fake
     for create in creations(machine.metadata, spec, machine.made_of, "v1beta2"):

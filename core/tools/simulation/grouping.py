@@ -163,7 +163,8 @@ def _represented(hosts: Sequence[_Rows], index: int) -> Iterator[tuple[Machine, 
         yield from ((row[0], (Member(machine=row[0]),)) for row in hosts[0])
         return
     # If machines want one host at once, the first name gets it. So the placeholders have the same order.
-    names, host = [f"{{NAME#{index}.{place:06}}}" for place in range(len(hosts[0]))], f"{{HOST#{index}}}"
+    names = [f"{{NAME#{index}.{place:06}}}" for place in range(len(hosts[0]))]
+    host = f"{{HOST#{index}}}"
     words = [
         {name: row[0].view.metadata.name for name, row in zip(names, rows, strict=True)}
         | {host: rows[0][0].view.host}
@@ -211,7 +212,8 @@ def _has_own_future(view: MachineView, events: Sequence[ScriptEvent]) -> bool:
 
 def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
     """Return all that the phases of a machine depend on, except its name and the times of its events."""
-    view, meta = machine.view, machine.view.metadata
+    view = machine.view
+    meta = machine.view.metadata
     annotations = frozenset(it for it in meta.annotations.items() if may_decide(it[0]))
     # Earlier reclaims lengthen the hold after a new one.
     script = (view.status.reclaim, *[(_OF_EVENT(it), repr(it.spec)) for it in events])

@@ -72,7 +72,8 @@ class Hold(NamedTuple):
 
 def hold_of(machine: MachineView) -> Hold | None:
     """Return the fields of `status.message` if it reports a hold; else None."""
-    meta, record = machine.metadata, machine.status.reclaim
+    meta = machine.metadata
+    record = machine.status.reclaim
     if record is None or record.observed_at is None:
         return None
     hold = Hold(meta.namespace, meta.name, record.reason, record.observed_at)
@@ -95,7 +96,8 @@ class Transition(NamedTuple):
 def cause_of(status: ScheduledMachineStatus) -> tuple[str, str]:
     """Return `cause` and `summary` for the change to this status."""
     scheduled = condition(status.conditions, reasons.SCHEDULED)
-    reason, summary = reason_of(status), status.message or ""
+    reason = reason_of(status)
+    summary = status.message or ""
     if reason == reasons.GRACE_PERIOD_ACTIVE and scheduled is not None:
         summary = scheduled.message
     return f"{reason}: {status.message}", "" if status.phase == Phase.ERROR.value else summary
@@ -160,7 +162,8 @@ class History:
 
     def copy(self) -> "History":
         """Return an independent copy, without the cached totals and habits."""
-        steps, episodes = [*self._steps], [*self._episodes]
+        steps = [*self._steps]
+        episodes = [*self._episodes]
         return History(
             self.begun, self.turn, steps, None, episodes, notices=[*self.notices], moves=[*self.moves]
         )
@@ -201,7 +204,10 @@ class History:
             until: when the provider gives its next answer; None if unknown.
         """
         self._close(fake, settled=settled)
-        self.begun, self.turn, self._steps, self._repeats = now, (self.turn[1], active), [], None
+        self.begun = now
+        self.turn = (self.turn[1], active)
+        self._steps = []
+        self._repeats = None
         habit = self._habits.get(self.turn)
         if habit is None or not habit.repeated or not settled or until is None:
             return None
@@ -212,7 +218,8 @@ class History:
 
     def _close(self, fake: FakeCluster, *, settled: bool) -> None:
         """Store the episode that ends, and update how the machine reacts to its turn."""
-        episode, habit = tuple(self._steps), self._repeats or self._habits.get(self.turn)
+        episode = tuple(self._steps)
+        habit = self._repeats or self._habits.get(self.turn)
         if habit is not None and habit.episode == episode:
             episode = habit.episode  # equal episodes are stored once
         self._episodes.append((self.begun, episode))
@@ -221,7 +228,8 @@ class History:
         if not settled:
             self._habits.pop(self.turn, None)
         elif habit is not None and habit.episode is episode:
-            habit.fake, habit.repeated = fake, True
+            habit.fake = fake
+            habit.repeated = True
         else:
             self._habits[self.turn] = _Habit(episode, fake)
 

@@ -30,7 +30,8 @@ class AnswerPeriod:
 
 def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[AnswerPeriod]:
     """Yield the period that contains `at`, and the following ones; none if they cannot be computed."""
-    logic, members = providers[key].logic, providers.members(key[1])
+    logic = providers[key].logic
+    members = providers.members(key[1])
     prediction = logic.predict(at, Forecast(members, at)) if logic is not None else None
     if logic is None or prediction is None or prediction.active is None:
         return
@@ -41,7 +42,8 @@ def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[An
         yield AnswerPeriod(active=active, start=start, end=end)
         if end is None:
             return
-        active, start = not active, end
+        active = not active
+        start = end
 
 
 def next_window(providers: Providers, key: ProviderKey, after: datetime) -> datetime | None:

@@ -89,7 +89,8 @@ class Place:
         if check and new is not None and not may_follow(old, new):
             message = f"{self.key}: phase {before} must never become {after}"
             raise InvariantBroken(message)
-        verdict, reason = self._verdict_text(), reason_of(self.fake.machine.status) if new else ""
+        verdict = self._verdict_text()
+        reason = reason_of(self.fake.machine.status) if new else ""
         hold = hold_of(self.fake.machine) if new else None
         self.history.add(now, Transition(old, new, cause, decided_by or "", verdict, summary, reason, hold))
         self._waits_for = cause if decided_by == Decider.OWNER.value else ""
@@ -124,7 +125,9 @@ class Place:
             # Copy the cluster, since the history keeps the present one.
             self.fake = attrs.evolve(self.fake)
             return False
-        self.fake, self.wake, self.memory = known, None, Memory()
+        self.fake = known
+        self.wake = None
+        self.memory = Memory()
         return True
 
     def _verdict_text(self) -> str:

@@ -98,13 +98,16 @@ def by_node(machines: Iterable[Machine]) -> list[list[Machine]]:
 
 
 def _claim_order(machine: Machine) -> tuple[bool | str, ...]:
-    view, status = machine.view, machine.view.status
+    view = machine.view
+    status = machine.view.status
     return is_left_alone(view), not status.lent_since, not status.phase, bool(machine.paused_by), machine.key
 
 
 def node_of(machine: MachineView) -> NodeView | None:
     """Return the Node that a machine has: Ready, with consent and closed, unless the status differs."""
-    meta, status, name = machine.metadata, machine.status, machine.intent.node_name
+    meta = machine.metadata
+    status = machine.status
+    name = machine.intent.node_name
     if reason_of(status) == reasons.NODE_NOT_FOUND:
         return None
     since = {names.LENT_SINCE: format_instant(status.lent_since)} if status.lent_since else {}

@@ -27,7 +27,8 @@ def missing_objects(
     homes |= {machine.view.metadata.namespace for machine in fleet.machines}
     wanted = {home: _object("v1", "Namespace", "", home) for home in sorted(homes - {DEFAULT_NAMESPACE})}
     for machine in fleet.machines:
-        home, intent = machine.view.metadata.namespace, machine.view.intent
+        home = machine.view.metadata.namespace
+        intent = machine.view.intent
         if not intent.node_name:
             cluster = _object(f"{CAPI_GROUP}/{V1BETA2}", "Cluster", home, intent.cluster_name)
             wanted[f"{home}/{intent.cluster_name}"] = {**cluster, "spec": {}}

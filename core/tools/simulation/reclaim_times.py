@@ -21,7 +21,8 @@ class ReclaimSeries:
     """
 
     def __init__(self, times: Iterable[datetime], end: datetime) -> None:
-        self._times, self._end = sorted(set(times)), end
+        self._times = sorted(set(times))
+        self._end = end
         self._known: dict[datetime, tuple[Place, Shift | None]] = {}
         self._open = [(self._times[0], self._times[-1])]
         self._checkpoints: dict[int, Place] = {}
@@ -48,7 +49,8 @@ class ReclaimSeries:
 
     def add(self, at: datetime, place: Place) -> None:
         """Take the simulation for a reclaim at this time."""
-        self._known[at], self.next = (place, None), None
+        self._known[at] = (place, None)
+        self.next = None
         while self._open and self.next is None:
             self.next = next((time for time in self._open[-1] if time not in self._known), None)
             if self.next is None:
@@ -57,8 +59,10 @@ class ReclaimSeries:
     def _between(self, early: datetime, late: datetime) -> None:
         """Derive the histories for the times between two simulated ones, or divide these times."""
         times = self._times[bisect_right(self._times, early) : bisect_left(self._times, late)]
-        first, last = self._known[early][0], self._known[late][0]
-        steps, later_steps = first.history.steps(self._end), last.history.steps(self._end)
+        first = self._known[early][0]
+        last = self._known[late][0]
+        steps = first.history.steps(self._end)
+        later_steps = last.history.steps(self._end)
         change = next((at for at, _ in later_steps if early < at < late), None)
         moved = frozenset(n for n, (a, b) in enumerate(zip(steps, later_steps, strict=False)) if a[0] != b[0])
         if (

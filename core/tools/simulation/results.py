@@ -140,10 +140,12 @@ class MachineStory:
     @property
     def changes(self) -> tuple[Change, ...]:
         """Every change of phase, in order of time."""
-        source, member = self._source, self._source.member
+        source = self._source
+        member = self._source.member
         if source.changes is not None or not (member and source.history):
             return source.changes or ()
-        key, words = self.key, {MESSAGE: member.message, **member.words, source.representative: self.name}
+        key = self.key
+        words = {MESSAGE: member.message, **member.words, source.representative: self.name}
         return tuple(
             Change(
                 at=at,
@@ -208,7 +210,8 @@ class MachineStory:
         return source.history if source.changes is None and source.intervals is None else None
 
     def _group_key(self) -> Hashable:
-        member, history = self._source.member, self._shared_history()
+        member = self._source.member
+        history = self._shared_history()
         if member is None or history is None:
             return self.namespace, self.name
         return id(history), member.message, member.reason, self._source.shift, self.end

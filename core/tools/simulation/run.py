@@ -63,7 +63,8 @@ def simulate(
     require("policy", policy, Policy, "a Policy")
     require("delays", delays, Delays | None, "a Delays")
     require("pace", pace, Delays | None, "a Delays")
-    start, end = require_aware(start, "start"), require_aware(end, "end")
+    start = require_aware(start, "start")
+    end = require_aware(end, "end")
     if end <= start:
         raise InvalidSpec("end", format_instant(end), f"it must be after the start, {format_instant(start)}")
     if end - start > MAX_LENGTH:

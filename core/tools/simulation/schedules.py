@@ -93,7 +93,8 @@ class SimulatedProvider:
 
     def advance(self, now: datetime, members: Members) -> bool:
         """Publish the answer for `now`. Return whether the published status changed."""
-        disturbed, self.disturbed = self.disturbed, False
+        disturbed = self.disturbed
+        self.disturbed = False
         if self.logic is None:
             self._note(now, self.verdict.active)
             return disturbed
@@ -101,14 +102,16 @@ class SimulatedProvider:
         self.wake_at = made.wake_at
         if made.status == self.status and not disturbed:
             return False
-        self.status, self._view = made.status, None
+        self.status = made.status
+        self._view = None
         self._note(now, made.answer)
         return True
 
     def set_answer(self, now: datetime, *, active: bool | None) -> None:
         """Publish the answer of a provider without logic."""
         since = self.status.last_transition_time if self.status.active is active else now
-        self.status, self._view = ProviderStatus(active=active, last_transition_time=since), None
+        self.status = ProviderStatus(active=active, last_transition_time=since)
+        self._view = None
 
     def _note(self, now: datetime, active: bool | None) -> None:  # noqa: FBT001 - a value, not a flag
         active = None if self.outages else active
@@ -131,7 +134,8 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         self._ranks = {key: rank for rank, key in enumerate(self.members_first())}
         self._zones: dict[ProviderKey, frozenset[str]] = {}
         for key in self._ranks:
-            schedule, status = self._answering[key].schedule, self._answering[key].view.status
+            schedule = self._answering[key].schedule
+            status = self._answering[key].view.status
             own = schedule.timezone if schedule is not None else stored_status(status).effective_timezone
             self._zones[key] = zone_names() & {own}
             for member in self._members_of(key):
@@ -152,7 +156,9 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         if self._answering[key].disturbed:
             self._members[key[1]] = self._in_namespace(key[1])
         # Members come first, so a composite is updated once, however many of them change.
-        changed, due, queued = [], [(self._ranks[key], key)], {key}
+        changed = []
+        due = [(self._ranks[key], key)]
+        queued = {key}
         while due:
             _, at = heapq.heappop(due)
             if self.state(at, now):
@@ -170,7 +176,8 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
 
     def since(self, key: ProviderKey, now: datetime) -> datetime | None:
         """Return since when a provider has had its answer for `now`; None if unknown."""
-        logic, active = self._answering[key].logic, self._answering[key].status.active
+        logic = self._answering[key].logic
+        active = self._answering[key].status.active
         if logic is None or active is None:
             return None
         return Forecast(self._members[key[1]], now, back=True).change(logic, active)
@@ -235,12 +242,14 @@ def answering(provider: Provider) -> SimulatedProvider:
     status = body.get("status")
     generation = (body.get("metadata") or {}).get("generation") or 1
     known = status if isinstance(status, Mapping) else None
-    kind, refusal = BY_KIND.get(provider.kind), ""
+    kind = BY_KIND.get(provider.kind)
+    refusal = ""
     try:
         logic = kind.read(body.get("spec") or {}) if kind is not None else None
     except InvalidSpec as error:
         # A cluster stores some invalid specs, such as an unknown time zone. The stored status says so.
-        logic, refusal = None, str(error)
+        logic = None
+        refusal = str(error)
     if logic is not None and logic.query is not None:
         # A simulation sends no queries.
         logic = None

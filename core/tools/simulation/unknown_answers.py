@@ -70,7 +70,8 @@ def _subject(warning: str) -> tuple[str, ...]:
 def _warnings(
     providers: Providers, counts: Counter[ProviderKey], scripted: Collection[ProviderKey], through: datetime
 ) -> Iterator[str]:
-    roots, abstentions = set(counts or providers), _abstentions(providers)
+    roots = set(counts or providers)
+    abstentions = _abstentions(providers)
     for key, composites in sorted(_needed(providers, roots).items()):
         label = f"{key[0]} {key[1]}/{key[2]}"
         if key not in providers:
@@ -132,7 +133,8 @@ def _abstentions(providers: Providers) -> dict[ProviderKey, datetime]:
     """Return from when providers abstain. `firstOf` does when all its members do."""
     found: dict[ProviderKey, datetime] = {}
     for key in providers.members_first():
-        logic, members = providers[key].logic, providers[key].member_keys
+        logic = providers[key].logic
+        members = providers[key].member_keys
         if isinstance(logic, Manual) and logic.until is not None and logic.then is None:
             found[key] = logic.until
         elif _is_first_of(providers[key]) and all(it in found for it in members):

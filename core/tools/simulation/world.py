@@ -91,10 +91,13 @@ class World:
             if key is not None:
                 references.setdefault(key, []).append(machine.key)
         for sharing in by_node(fleet.machines):
-            node, keys = node_of(sharing[0].view), tuple(it.key for it in sharing)
+            node = node_of(sharing[0].view)
+            keys = tuple(it.key for it in sharing)
             owner = owner_from_status(sharing[0].view, start)
             for place in map(places.__getitem__, keys):
-                place.fake.node, place.fake.owner, place.same_node = node, owner, keys
+                place.fake.node = node
+                place.fake.owner = owner
+                place.same_node = keys
         return cls(
             start=start,
             now=start,
@@ -142,7 +145,8 @@ class World:
 
     def _begin_up(self) -> None:
         """Start machines whose window opened long ago in their present phase, without a transition."""
-        delays, self.delays = self.delays, NO_DELAYS
+        delays = self.delays
+        self.delays = NO_DELAYS
         settled = later(self.now, -(delays.provision + delays.join))
         keys = [place.key for place in self.places.values() if self._has_been_open(place, settled)]
         self._settle(keys)
@@ -272,7 +276,9 @@ class World:
 
     def _reconcile(self, place: Place) -> bool:
         """Run the controller's reconcile once, and record what it did. Return whether another one is due."""
-        fake, before, node = place.fake, place.fake.machine, place.fake.node
+        fake = place.fake
+        before = place.fake.machine
+        node = place.fake.node
         if fake.owner is not ALWAYS_AWAY:
             fake.run_agent(self.now)
         ports = FakePorts(
@@ -301,7 +307,8 @@ class World:
         """Show a changed Node, and its owner, to the other machines that name it."""
         for other in map(self.places.__getitem__, place.same_node):
             if (other.fake.node, other.fake.owner) != (place.fake.node, place.fake.owner):
-                other.fake.node, other.fake.agent_config = place.fake.node, place.fake.agent_config
+                other.fake.node = place.fake.node
+                other.fake.agent_config = place.fake.agent_config
                 other.fake.owner = place.fake.owner
                 self._enqueue([other.key])
 
@@ -317,7 +324,8 @@ class World:
 
     def _note_start(self, place: Place) -> None:
         """Record the stored phase, and continue what Cluster API was doing when the status was stored."""
-        status, capi = place.fake.machine.status, place.fake.capi
+        status = place.fake.machine.status
+        capi = place.fake.capi
         if place.has_simulated(self.now):
             if place.wake is not None:
                 self._at(place.wake, "wake", place.key)

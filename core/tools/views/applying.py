@@ -93,7 +93,8 @@ def applied_pauses(documents: Iterable[Document]) -> Pauses:
     """Return the Clusters whose manifests set `spec.paused`. Other manifests do not change a pause."""
     found = Pauses()
     for body in (each.body for each in documents):
-        spec, of_capi = body.get("spec"), str(body.get("apiVersion")).startswith(f"{CAPI_GROUP}/")
+        spec = body.get("spec")
+        of_capi = str(body.get("apiVersion")).startswith(f"{CAPI_GROUP}/")
         if of_capi and body.get("kind") == "Cluster" and isinstance(spec, Mapping) and "paused" in spec:
             found.add("Cluster", body)
     return found
@@ -101,7 +102,8 @@ def applied_pauses(documents: Iterable[Document]) -> Pauses:
 
 def provider_spec(provider: Provider) -> object:
     """Return the spec with its defaults, so that a manifest equals the stored object."""
-    kind, spec = kind_of(provider.api_version, provider.kind), provider.body.get("spec") or {}
+    kind = kind_of(provider.api_version, provider.kind)
+    spec = provider.body.get("spec") or {}
     return decode_or(spec, kind.model, spec) if kind is not None else spec
 
 

@@ -19,7 +19,8 @@ from fivespot.core.tools.simulation.schedules import answering
 
 def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
     """Return the findings with their remedies, failures first. None quotes a refused value, such as a key."""
-    machines, known = [each.view for each in fleet.machines], _providers(fleet)
+    machines = [each.view for each in fleet.machines]
+    known = _providers(fleet)
     providers = [each for each in checks.providers(known, now) if each.level is not CheckLevel.OK]
     # A provider without an answer is one finding, not also one for its machines.
     repeated = _unresolved_reasons(machines) if providers else set()
@@ -92,5 +93,6 @@ def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
         if (hold := fleet_health.awaiting_release(machine))
     ]
     for each in findings_of(remarks, fleet_health.HELD):
-        message, fix = sentence(each, glue=" "), for_each(each.machines, release_command)
+        message = sentence(each, glue=" ")
+        fix = for_each(each.machines, release_command)
         yield CheckResult(_grade(fleet_health.HELD), "Reclaimed", message, fix, each.machines)

@@ -43,7 +43,8 @@ def local_days(start: datetime, end: datetime, timezone: str) -> tuple[Day, ...]
     Raises:
         InvalidSpec: one of them begins before the year 1, or ends after the year 9999.
     """
-    local, days = zone(timezone), []
+    local = zone(timezone)
+    days = []
     try:
         today = start.astimezone(local).date()
         begins = datetime.combine(today, time(), local).astimezone(UTC)
@@ -52,7 +53,8 @@ def local_days(start: datetime, end: datetime, timezone: str) -> tuple[Day, ...]
             # A zone that moves across the date line skips a day.
             if ends > begins:
                 days.append(Day(date=today, timezone=timezone, start=begins, end=ends))
-            today, begins = today + _DAY, ends
+            today = today + _DAY
+            begins = ends
     except OverflowError:
         shown = f"{format_instant(start)} to {format_instant(end)}"
         raise InvalidSpec("range", shown, "choose days between the years 2 and 9998") from None

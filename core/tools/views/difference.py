@@ -149,7 +149,8 @@ def shared_hosts(machines: Iterable[Machine], compared: Collection[str]) -> Iter
         if not host or len(keys) == 1 or not any(key in compared for key in keys):
             continue
         if node:
-            shared, effect = f"Node {node}", "one lends it, and the others are refused"
+            shared = f"Node {node}"
+            effect = "one lends it, and the others are refused"
         else:
             shared = f"host {host}"
             effect = (
@@ -174,7 +175,8 @@ def _if_owners_are_away(found: Difference, new: Fleet) -> Difference:
 
 def _possible(old: Fleet, new: Fleet, found: Difference) -> dict[str, str]:
     """Return the effects that `found` lacks, because it knows at most one answer of some providers."""
-    known, possible = _effects(found), dict[str, str]()
+    known = _effects(found)
+    possible = dict[str, str]()
     for each in scenarios(_unpaused(old), _unpaused(new)):
         for key, effect in _effects(_compare(each.old, each.new, found.start, found.end, "UTC")).items():
             if effect != known.get(key) and (
@@ -230,7 +232,8 @@ def _compare(old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: s
     if held := held_answers(was, will_be):
         after, will_be = _outcome(with_answers(new, held), start, end)
     # A wanted machine may wait for its host, and a paused one stays as it is.
-    lent, will_be_lent = _lent_at(start, before), _lent_at(start, after)
+    lent = _lent_at(start, before)
+    will_be_lent = _lent_at(start, after)
     stays = {key for key, it in was.items() if key in will_be_lent or (it.target.up and key not in lent)}
     pairs = grouped(sorted(before.keys() | after.keys()), lambda key: (before.get(key), after.get(key)))
     shifts = {pair: shift for pair, keys in pairs.items() if (shift := _shift(*pair, keys))}

@@ -54,7 +54,8 @@ Edits = Mapping[tuple[str, str], tuple[Edit, ...]]
 
 def edited_fields(old: Fleet, new: Fleet) -> Edits:
     """Return the edits of spec, labels and annotations, for the machines and providers that both have."""
-    machines, providers = {it.key: it for it in old.machines}, {it.key: it for it in old.providers}
+    machines = {it.key: it for it in old.machines}
+    providers = {it.key: it for it in old.providers}
     found = {
         (MACHINE_KIND, it.key): tuple(_of_machine(machines[it.key], it))
         for it in new.machines
@@ -83,7 +84,8 @@ def relabelled(edits: Edits) -> Iterator[tuple[str, str]]:
 
 
 def _of_machine(old: Machine, new: Machine) -> Iterator[Edit]:
-    before, after = old.view, new.view
+    before = old.view
+    after = new.view
     if before.spec is not None and after.spec is not None:
         yield from _edits(schema_of(ScheduledMachineSpec), "spec", before.spec, after.spec)
     elif before.spec is not after.spec:
@@ -92,7 +94,8 @@ def _of_machine(old: Machine, new: Machine) -> Iterator[Edit]:
 
 
 def _of_provider(old: Provider, new: Provider) -> Iterator[Edit]:
-    before, after = provider_spec(old), provider_spec(new)
+    before = provider_spec(old)
+    after = provider_spec(new)
     if type(before) is type(after) and attrs.has(type(after)):
         yield from _edits(schema_of(cast("type", type(after))), "spec", before, after)
     elif before != after:
@@ -126,16 +129,19 @@ def _parts(schema: Schema, old: Any, new: Any) -> Iterator[tuple[str | int, Sche
     item = schema.item or _OPEN
     if schema.type is Type.OBJECT:
         for name, child in schema.properties.items():
-            before, after = getattr(old, child.attribute, None), getattr(new, child.attribute, None)
+            before = getattr(old, child.attribute, None)
+            after = getattr(new, child.attribute, None)
             if before is not after:
                 yield name, child, before, after
     elif isinstance(old, _MAPPING) and isinstance(new, _MAPPING):
-        old, new = old or {}, new or {}
+        old = old or {}
+        new = new or {}
         for key in sorted({*old, *new}, key=str):
             if old.get(key) != new.get(key):
                 yield str(key), item, old.get(key), new.get(key)
     elif isinstance(old, _LIST) and isinstance(new, _LIST) and item.type in (Type.OBJECT, Type.OPEN):
-        old, new = list(old or ()), list(new or ())
+        old = list(old or ())
+        new = list(new or ())
         # Otherwise, one inserted entry would look like an edit of all later ones.
         while old and new and old[-1] == new[-1]:
             del old[-1], new[-1]

@@ -35,12 +35,18 @@ def with_first_drains(
     if not (machines := list(_first_on_node(old, new, nodes))):
         return found
     wanted = _wanted(attrs.evolve(new, machines=tuple(machines)), found.start)
-    leaving, joining, may_drain, warnings = dict(found.leaving), dict(found.joining), {}, []
+    leaving = dict(found.leaving)
+    joining = dict(found.joining)
+    may_drain = {}
+    warnings = []
     possible = dict(found.possible)
     for machine in machines:
-        key, node, conditions = machine.key, None, ["if its Node is open and has consented"]
+        key = machine.key
+        node = None
+        conditions = ["if its Node is open and has consented"]
         if nodes is not None and machine.view.intent.in_own_cluster:
-            node, conditions = nodes.get(machine.view.intent.node_name), []
+            node = nodes.get(machine.view.intent.node_name)
+            conditions = []
             if refused := _left_alone(machine, nodes):
                 warnings.append(f"{key} lends nothing: {refused.message}")
                 if (why := joining.pop(key, None)) and node is None:

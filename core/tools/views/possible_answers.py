@@ -75,7 +75,8 @@ def scenarios(old: Fleet, new: Fleet) -> Iterator[Scenario]:
 
 
 def _uncomputed(first: ProviderKey, providers: Providers) -> Iterator[ProviderKey]:
-    due, seen = [first], {first}
+    due = [first]
+    seen = {first}
     while due:
         key = due.pop()
         # Manifests often lack the object of a third party.

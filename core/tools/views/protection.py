@@ -30,12 +30,14 @@ def compare_protection(old: Fleet, new: Fleet) -> tuple[dict[str, tuple[Loss, ..
     """
     by_key = {it.key: it.view for it in old.machines}
     by_host = {it.view.host: it.view for it in old.machines if it.view.host}
-    losses, other_times = {}, False
+    losses = {}
+    other_times = False
     for machine in new.machines:
         former = by_key.get(machine.key)
         if former is None or former.host != machine.view.host:
             former = by_host.get(machine.view.host, former)
-        before, after = former.spec if former else None, machine.view.spec
+        before = former.spec if former else None
+        after = machine.view.spec
         if before is None or after is None or before == after:
             continue
         longer = tuple(_longer_loans(before, after))
@@ -77,14 +79,16 @@ def _weaker_limits(old: ReclaimPolicy, new: ReclaimPolicy) -> Iterator[Loss]:
 
 
 def _other_losses(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Iterator[Loss]:
-    before, after = old.reclaim or _NO_POLICY, new.reclaim or _NO_POLICY
+    before = old.reclaim or _NO_POLICY
+    after = new.reclaim or _NO_POLICY
     if before.owner_first and not after.owner_first:
         yield Loss("spec.reclaim.ownerFirst", "the owner's programs no longer come before the pods")
     if before.require_agent and not after.require_agent:
         yield Loss("spec.reclaim.requireAgent", "the Node takes pods even if no agent watches for the owner")
     if old.bootstrap_spec.spec != new.bootstrap_spec.spec:
         yield from _kubelet_losses(old.bootstrap_spec.spec, new.bootstrap_spec.spec)
-    whole, drain = new.graceful_shutdown_timeout, new.node_drain_timeout
+    whole = new.graceful_shutdown_timeout
+    drain = new.node_drain_timeout
     if whole.seconds > old.graceful_shutdown_timeout.seconds:
         yield Loss("spec.gracefulShutdownTimeout", f"the return of the host may take longer: {whole.text}")
     if min(drain.seconds, whole.seconds) > old.node_drain_timeout.seconds:

@@ -101,7 +101,8 @@ def timelines(run: Run, causes: Mapping[str, Hashable] | None = None) -> tuple[T
     providers = {(story.kind, story.namespace, story.name): story for story in run.providers}
     found = []
     for key, members in groups.items():
-        story, names = min(members, key=lambda each: each.name), [each.name for each in members]
+        story = min(members, key=lambda each: each.name)
+        names = [each.name for each in members]
         provider = providers.get(story.provider) if story.provider else None
         found.append(
             Timeline(

@@ -44,7 +44,8 @@ NEEDS = "This needs Debian 12, and: apt-get install gcc libpython3-dev libssl-de
 
 def main() -> None:
     """Write OUTPUT, with the pure Python packages of a folder."""
-    packages, output = Path(sys.argv[1]).resolve(), Path(sys.argv[2]).resolve()
+    packages = Path(sys.argv[1]).resolve()
+    output = Path(sys.argv[2]).resolve()
     output.parent.mkdir(parents=True, exist_ok=True)
     with TemporaryDirectory(dir=output.parent) as temporary:
         folder = Path(temporary)

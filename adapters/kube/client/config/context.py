@@ -151,7 +151,8 @@ def pod_context(pod: InCluster, choice: ContextChoice) -> Context:
 
 def resolve(merged: Merged, choice: ContextChoice) -> Context:
     """Return the chosen context of merged kubeconfigs. Raise NoCluster if it is missing or cannot be used."""
-    name, origin = choice.context or merged.current, ", ".join(merged.found)
+    name = choice.context or merged.current
+    origin = ", ".join(merged.found)
     if not merged.contexts:
         raise NoCluster(f"{origin} has no contexts; name another kubeconfig with --kubeconfig")
     if name not in merged.contexts:
@@ -200,7 +201,8 @@ def _proxy(cluster: Entry) -> str:
 
 def _impersonation(user: Entry, choice: ContextChoice) -> tuple[tuple[str, str], ...]:
     """Return the headers of "User impersonation" in kubernetes.io/docs/reference/access-authn-authz."""
-    name, extra = choice.acting_as or user.text("as"), user.part("as-user-extra")
+    name = choice.acting_as or user.text("as")
+    extra = user.part("as-user-extra")
     fields = [("User", name), ("Uid", user.text("as-uid"))]
     fields += [("Group", group) for group in choice.groups or user.texts("as-groups")]
     for key in extra.fields:
@@ -232,7 +234,8 @@ def _with_user(context: Context, cluster: Entry, user: Entry) -> Context:
     if certificate.content and (not key.content or b"ENCRYPTED" in key.content):
         raise user.refused("client-key", "the client certificate needs its key, without a password")
     context = attrs.evolve(context, certificate=certificate, key=key)
-    token, plugin = _token(user, context.files), plugin_of(user, cluster, context.authority.content)
+    token = _token(user, context.files)
+    plugin = plugin_of(user, cluster, context.authority.content)
     if user.text("username"):
         if token:
             raise user.refused("username", "remove either this or the token")
@@ -245,14 +248,17 @@ def _with_user(context: Context, cluster: Entry, user: Entry) -> Context:
 
 def _token(user: Entry, files: Files) -> str:
     """Return the token in `tokenFile`, else `token`, else that of the auth-provider oidc."""
-    field, token, provider = "token", user.text("token"), user.part("auth-provider")
+    field = "token"
+    token = user.text("token")
+    provider = user.part("auth-provider")
     if provider.fields:
         token = token or provider.part("config").text("id-token")
         if provider.text("name") != "oidc" or not token:
             raise user.refused("auth-provider", "only oidc with an id-token is supported; use an exec plugin")
     if path := user.path("tokenFile"):
         try:
-            field, token = "tokenFile", _file(user, "tokenFile", path, files).decode(errors="replace")
+            field = "tokenFile"
+            token = _file(user, "tokenFile", path, files).decode(errors="replace")
         except NoCluster:
             if not token:
                 raise
@@ -262,7 +268,8 @@ def _token(user: Entry, files: Files) -> str:
 
 
 def _pem(entry: Entry, field: str, files: Files) -> Pem:
-    path, inline = entry.path(field), entry.text(f"{field}-data")
+    path = entry.path(field)
+    inline = entry.text(f"{field}-data")
     if path and inline:
         raise entry.refused(field, f"remove either this or {field}-data")
     if path:

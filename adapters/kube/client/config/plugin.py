@@ -104,7 +104,8 @@ def plugin_of(user: Entry, cluster: Entry, authority: bytes) -> Plugin | None:
     if user.fields.get("exec") is None:
         return None
     entry = user.part("exec")
-    program, version = entry.text("command"), entry.text("apiVersion")
+    program = entry.text("command")
+    version = entry.text("apiVersion")
     if not program:
         raise entry.refused("command", "name the program")
     if version not in _DEFAULT_MODES:

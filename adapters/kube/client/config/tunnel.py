@@ -27,7 +27,8 @@ def open_tunnel(proxy: str, server: str, seconds: float) -> socket.socket:
     Raises:
         OSError: the proxy cannot be reached, or refuses.
     """
-    parts, (host, port) = urlsplit(proxy), host_and_port(server)
+    parts = urlsplit(proxy)
+    (host, port) = host_and_port(server)
     login = (
         [unquote_to_bytes(text or "") for text in (parts.username, parts.password)] if parts.username else []
     )

@@ -261,7 +261,9 @@ class Children:
             entry.kept_until = self._clock.monotonic() + _LINGER
         elif self._clock.monotonic() >= entry.kept_until:
             self._end(entry.child.retire(lambda: self.writes.finished(key)))
-            entry.child, entry.kept_until, entry.told = None, None, True
+            entry.child = None
+            entry.kept_until = None
+            entry.told = True
             self._on_state(key, frozenset(entry.users))
 
     async def _swap(self, key: ChildKey, entry: _Entry, child: Child, text: str) -> None:
@@ -281,7 +283,10 @@ class Children:
                 "the kubeconfig has changed; using the new one",
                 extra={"secret": f"{key.namespace}/{key.secret}"},
             )
-        entry.child, entry.text, entry.told, entry.kept_until = child, text, False, None
+        entry.child = child
+        entry.text = text
+        entry.told = False
+        entry.kept_until = None
         if before is not None:
             self._end(before.retire(lambda: self.writes.finished(key)))
         self._on_state(key, frozenset(entry.users))

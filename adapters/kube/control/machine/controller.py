@@ -110,7 +110,8 @@ class MachineController:
             memory=self._memory,
             allow_local_child=allow_local_child,
         )
-        self._watches, self._children = self._triggers.watches, self._triggers.children
+        self._watches = self._triggers.watches
+        self._children = self._triggers.children
         self._gauges = FleetGauges(self._views, self._memory, clock)
         self._metrics.watch_state(*self._gauges.states())
 
@@ -174,7 +175,8 @@ class MachineController:
         return list(self._views.values())
 
     def _changed(self, key: str) -> None:
-        view, memory = self._views[key], self._memory.get(key)
+        view = self._views[key]
+        memory = self._memory.get(key)
         if memory is not None and memory.owner_waits_since is not None:
             # During its head start, the key has a timer.
             due = memory.stops_work
@@ -190,7 +192,9 @@ class MachineController:
         return self._triggers.urgency(key)
 
     def _reconciler(self, resource: Resource, recording: Recording, *, urgent: bool) -> Reconciler:
-        gateway, clock, metrics = self._gateway, self._clock, self._metrics
+        gateway = self._gateway
+        clock = self._clock
+        metrics = self._metrics
         return Reconciler(
             observer=CacheObserver(
                 watches=self._watches,

@@ -47,7 +47,8 @@ class SpecChecks:
 
     async def check(self, client: Operations, obs: Observation, now: datetime) -> SpecCheck:
         """Return the result of the short check if that is enough and passes, else of all three dry runs."""
-        machine, first = obs.machine, short_check(obs)
+        machine = obs.machine
+        first = short_check(obs)
         if first is not None and await self._passes(client, machine.metadata.namespace, first):
             return passed_short_check(machine)
         return await dry_run(client, machine, obs.capi_version, now)

@@ -44,6 +44,7 @@ class LaterReports:
             latest = self._clock.monotonic() + _LONGEST
             while (until := min(self._lull_at, latest)) > self._clock.monotonic():
                 await self._clock.sleep_until(until)
-            keys, self._waiting = self._waiting, set()
+            keys = self._waiting
+            self._waiting = set()
             self._begun.clear()
             self._wake(keys)

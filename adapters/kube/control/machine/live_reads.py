@@ -49,7 +49,8 @@ class LiveReads:
             return unreadable(error, "")
 
     async def _in_management(self, obs: Observation, part: Part) -> Known[Any]:
-        machine, meta = obs.machine, obs.machine.metadata
+        machine = obs.machine
+        meta = obs.machine.metadata
         client = self._gateway.operations(urgent=self._urgent)
         if part is Part.SPEC_CHECK:
             return Present(await self._checks.check(client, obs, self._clock.now()))

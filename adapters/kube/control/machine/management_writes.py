@@ -98,7 +98,8 @@ class ManagementWrites:
             raise StepFailed(action, reasons.NAME_CONFLICT, message)
 
     async def _delete(self, machine: MachineView, action: act.Delete) -> None:
-        target, resource = action.target, await self._resource(action.target)
+        target = action.target
+        resource = await self._resource(action.target)
         namespace = machine.metadata.namespace
         stream = role_stream(machine, action.role)
         reflector = self.watches.reflector(stream) if stream is not None else None
@@ -111,7 +112,9 @@ class ManagementWrites:
         self, machine: MachineView, action: act.AnnotateMachine | act.LabelMachine | act.AdoptOwner
     ) -> None:
         """Patch an object that belongs to the machine."""
-        namespace, target, role = machine.metadata.namespace, action.target, act.Role.MACHINE
+        namespace = machine.metadata.namespace
+        target = action.target
+        role = act.Role.MACHINE
         resource = await self._resource(target)
         meta: dict[str, Any] = {"uid": target.uid}
         patch = {"metadata": meta}
@@ -128,7 +131,8 @@ class ManagementWrites:
             return
         else:
             # A merge patch replaces the whole list, and the cache lacks some fields of the other owners.
-            role, found = action.role, await self.client.get(resource, namespace, target.name)
+            role = action.role
+            found = await self.client.get(resource, namespace, target.name)
             meta |= {
                 "resourceVersion": action.resource_version,
                 "ownerReferences": _adopted(found, machine, role),

@@ -47,7 +47,9 @@ class CacheObserver:
 
     def follow(self, machine: MachineView, memory: Memory) -> bool:
         """Watch the agent's ConfigMap and the pods while they matter. Return whether an answer is missing."""
-        key, meta, way = child_key(machine), machine.metadata, way_of(machine)
+        key = child_key(machine)
+        meta = machine.metadata
+        way = way_of(machine)
         if isinstance(child := self.children.get(key), Child):
             capi = value_of(self._cached(streams.CAPI_MACHINES, meta.namespace, meta.name))
             own, last = _nodes(machine, capi, _readable(child), memory)
@@ -80,7 +82,8 @@ class CacheObserver:
         )
 
     def _with_objects(self, machine: MachineView, child: Child | Unknown, memory: Memory) -> Observation:
-        namespace, name = machine.metadata.namespace, machine.metadata.name
+        namespace = machine.metadata.namespace
+        name = machine.metadata.name
         capi = self._cached(streams.CAPI_MACHINES, namespace, name)
         host = self._cached(streams.dependent_stream(machine, Role.INFRASTRUCTURE), namespace, name)
         node, last_node = _nodes(machine, value_of(capi), child, memory)
@@ -153,7 +156,8 @@ class CacheObserver:
         return reflector
 
     def _provider(self, machine: MachineView, memory: Memory) -> Known[ProviderView]:
-        stream, schedule = streams.provider_stream(machine), machine.intent.schedule
+        stream = streams.provider_stream(machine)
+        schedule = machine.intent.schedule
         if stream is None or schedule is None:
             return Unknown(reasons.PROVIDER_UNREADABLE, "spec.schedule cannot be read")
         place = (stream, machine.metadata.namespace, schedule.name)
@@ -222,7 +226,8 @@ def _agent_config(
 
 
 def _cache(child: Child, stream: WatchSpec[T], not_yet: str) -> Reflector[T] | Unknown:
-    reflector, denied = child.watches.reflector(stream), child.watches.denied(stream)
+    reflector = child.watches.reflector(stream)
+    denied = child.watches.denied(stream)
     if reflector is None or not reflector.synced.is_set() or denied is not None:
         return child.unreadable(denied or child.watches.fault(stream), not_yet)
     return reflector

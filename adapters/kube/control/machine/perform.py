@@ -94,8 +94,11 @@ class KubePerformer:
         send = ChildWrites(child, child.gateway.operations(urgent=self._urgent), self._metrics).perform
         if not isinstance(action, NodeWrite) or (node := value_of(child.named(action.node))) is None:
             return send
-        pacing, key, urgent = self._children.pacing, machine.metadata.key, self._is_urgent(machine)
-        writes, changes = pacing.of(key, node), changes_of(action, node)
+        pacing = self._children.pacing
+        key = machine.metadata.key
+        urgent = self._is_urgent(machine)
+        writes = pacing.of(key, node)
+        changes = changes_of(action, node)
         if (due := writes.waits_until(action, changes, pacing.now(), urgent=urgent)) is not None:
             pacing.wake(key, due)
             return None

@@ -59,7 +59,8 @@ class KubeStatusWriter:
             "status": encode(decision.status, nulls=True),
         }
         gateway = self._gateway.operations(urgent=self._urgent)
-        resource, events = self._resource, decision.events
+        resource = self._resource
+        events = decision.events
         try:
             body = await gateway.merge_patch(resource, meta.namespace, meta.name, patch, subresource="status")
             memory.pruned = pruned_of(decision.status, patch["status"], body.get("status"))
@@ -98,7 +99,8 @@ class KubeStatusWriter:
         self._metrics.status_written(view, tally(view.status, decision.status, decision.events))
         for event in events:
             self._events.record(meta, SCHEDULED_MACHINE.api_version, SCHEDULED_MACHINE.name, event)
-        before, after = view.status.phase, decision.status.phase
+        before = view.status.phase
+        after = decision.status.phase
         if before != after:
             fields = {"machine": meta.key, "phase": after, "decided_by": decision.status.decided_by}
             _LOG.info("%s -> %s: %s", before, after, decision.status.message, extra=fields)

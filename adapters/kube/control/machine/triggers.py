@@ -118,14 +118,16 @@ class Triggers:
         )
 
     def _provider(self, view: MachineView) -> ProviderView | None:
-        stream, schedule = provider_stream(view), view.intent.schedule
+        stream = provider_stream(view)
+        schedule = view.intent.schedule
         if stream is None or schedule is None or (providers := self.watches.reflector(stream)) is None:
             return None
         return value_of(providers.get(view.metadata.namespace, schedule.name))
 
     def node_of(self, view: MachineView) -> NodeView | None:
         """Return the machine's Node. While status cannot be written, only the CAPI Machine may name it."""
-        child, machines = self.children.get(child_key(view)), self._capi_machines(view)
+        child = self.children.get(child_key(view))
+        machines = self._capi_machines(view)
         if not isinstance(child, Child):
             return None
         way = way_of(view)
@@ -145,18 +147,21 @@ class Triggers:
         return self.watches.reflector(CAPI_MACHINES) if way_of(view).has_objects else None
 
     def _has_capi_machine(self, view: MachineView) -> bool:
-        machines, meta = self.watches.reflector(CAPI_MACHINES), view.metadata
+        machines = self.watches.reflector(CAPI_MACHINES)
+        meta = view.metadata
         return machines is not None and machines.get(meta.namespace, meta.name) is not None
 
     def _installed_host(self, view: MachineView) -> str:
-        stream, meta = dependent_stream(view, Role.INFRASTRUCTURE), view.metadata
+        stream = dependent_stream(view, Role.INFRASTRUCTURE)
+        meta = view.metadata
         hosts = self.watches.reflector(stream) if stream is not None else None
         found = value_of(hosts.get(meta.namespace, meta.name)) if hosts is not None else None
         return found.host if found is not None else ""
 
     def _capi_machine(self, view: MachineView) -> tuple[bool, bool]:
         """Return whether the CAPI Machine exists, and whether it is gone or leaves without a drain."""
-        machines, meta = self._capi_machines(view), view.metadata
+        machines = self._capi_machines(view)
+        meta = view.metadata
         if machines is None:
             return False, False
         capi = value_of(machines.get(meta.namespace, meta.name))
@@ -192,7 +197,8 @@ class Triggers:
         if new is None:
             self._forget(key)
             return
-        view, before = value_of(new), self._views.get(key)
+        view = value_of(new)
+        before = self._views.get(key)
         if view is None:
             self._views.pop(key, None)
             return
@@ -213,7 +219,8 @@ class Triggers:
 
     def _index(self, key: str, view: MachineView) -> None:
         """Update the reverse indexes, and watch what this machine needs."""
-        stream, schedule = provider_stream(view), view.intent.schedule
+        stream = provider_stream(view)
+        schedule = view.intent.schedule
         namespace = view.metadata.namespace
         provider = [(stream, namespace, schedule.name)] if stream is not None and schedule is not None else []
         self._by_provider.put(key, provider)
@@ -227,7 +234,8 @@ class Triggers:
         """Index the machine by the Nodes that it has, had, or will have: by their names and provider ids."""
         reflector = self.watches.reflector(CAPI_MACHINES)
         found = reflector.get(view.metadata.namespace, view.metadata.name) if reflector is not None else None
-        capi, memory = value_of(found), self._memory.get(key)
+        capi = value_of(found)
+        memory = self._memory.get(key)
         tokens = way_of(view).tokens_for(view, capi, memory.provider_id if memory is not None else "")
         child = child_key(view)
         self._by_node.put(key, [(child, token) for token in tokens])

@@ -195,7 +195,8 @@ class ProviderController:
         return known.logic if known is not None and not isinstance(known.logic, InvalidSpec) else None
 
     def _changed(self, _stream: WatchSpec[_Known], of: Key, old: _Known | None, new: _Known | None) -> None:
-        key, references = "/".join(of), new.references if new is not None else ()
+        key = "/".join(of)
+        references = new.references if new is not None else ()
         self._members.want(key, of[0], references)
         self._queries.want(key, new.query if new is not None else None)
         if new is None:
@@ -249,7 +250,8 @@ class ProviderController:
         if self._members.pending(key):
             # The first answer requeues this object, but a failure to get it does not. So check again later.
             return Result(Progress.WAITING, at=(self._clock.monotonic() + _MEMBER_CHECK_INTERVAL,))
-        stored, meta = known.status, known.metadata
+        stored = known.status
+        meta = known.metadata
         if (unconfirmed := self._unconfirmed.get(key)) is not None and unconfirmed[1].status == stored:
             # The write whose response was lost has been applied.
             self._report(key, meta, *self._unconfirmed.pop(key))
@@ -263,7 +265,8 @@ class ProviderController:
             clock_trusted_from=self._trusted_from,
         )
         if made.status != stored:
-            rewrites, begun = self._rewrites.setdefault(key, Rewrites()), self._clock.monotonic()
+            rewrites = self._rewrites.setdefault(key, Rewrites())
+            begun = self._clock.monotonic()
             if (due := rewrites.next_write(stored, begun)) > begun:
                 return Result(Progress.WAITING, at=(due,))
             patch = {

@@ -39,15 +39,18 @@ class _Member(ProviderView):
 @functools.lru_cache(maxsize=256)
 def _members_stream(api_version: str, kind: str) -> WatchSpec[Known[ProviderView]]:
     """Return the stream of a provider kind. For our own kinds, the cache also has the logic of each spec."""
-    stream, known = providers_stream(api_version, kind), BY_KIND.get(kind)
+    stream = providers_stream(api_version, kind)
+    known = BY_KIND.get(kind)
     if known is None or known.kind.api_version != api_version:
         return stream
 
     def read(item: Object, before: Known[ProviderView] | None) -> Known[ProviderView]:
-        found, old = stream.read(item, None), value_of(before)
+        found = stream.read(item, None)
+        old = value_of(before)
         if not isinstance(found, Present):
             return found
-        uid, view = str(item["metadata"].get("uid")), found.value
+        uid = str(item["metadata"].get("uid"))
+        view = found.value
         same = isinstance(old, _Member) and (old.uid, old.generation) == (uid, view.generation)
         logic = old.logic if isinstance(old, _Member) and same else _logic(known, item)
         return Present(_Member(generation=view.generation, status=view.status, uid=uid, logic=logic))

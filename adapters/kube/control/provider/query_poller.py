@@ -81,7 +81,8 @@ class QueryPoller:
         poll = self._polls[key]
         while True:
             result = await self._result(poll.query)
-            now, before = self._clock.monotonic(), poll.history
+            now = self._clock.monotonic()
+            before = poll.history
             poll.history = history = add_result(before, result, now)
             if history.result.active is None and (before is None or before.result != history.result):
                 _LOG.warning("query failed: %s", history.result.text, extra={"schedule": key})

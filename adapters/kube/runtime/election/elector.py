@@ -62,7 +62,8 @@ class Elector:
     ) -> None:
         self._gateway = gateway
         self._clock = clock
-        self._namespace, self._name = namespace, name
+        self._namespace = namespace
+        self._name = name
         self._shown = f"{namespace}/{name}"
         self._log = logging.LoggerAdapter(_LOG, {"lease": self._shown})
         self._electing = Electing(identity, timing)
@@ -246,7 +247,8 @@ class Elector:
         self._fault = said
 
     def _lost(self) -> LeadershipLost:
-        record, deadline = self._electing.record, self._electing.timing.renew_deadline
+        record = self._electing.record
+        deadline = self._electing.timing.renew_deadline
         if not self._electing.led:
             why = "it was never acquired"
         elif record is not None and record.holder not in ("", self._electing.identity):

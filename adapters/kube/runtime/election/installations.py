@@ -35,7 +35,8 @@ class OtherInstallations:
     ) -> None:
         self._gateway = gateway
         self._clock = clock
-        self._namespace, self._name = namespace, name
+        self._namespace = namespace
+        self._name = name
         self._period = timing.renew_deadline / 2
         # Longer than a standby of the other installation needs to take over. Random, so that the two differ.
         self._stale_after = timing.lease_duration * (2 + Random().random())  # noqa: S311 - jitter, not a secret
@@ -78,9 +79,11 @@ class OtherInstallations:
         except Forbidden as error:
             _LOG.warning("could not check whether 5-Spot is installed twice: %s", error)
             return ""
-        now, found = self._clock.monotonic(), ""
+        now = self._clock.monotonic()
+        found = ""
         for item in listed.each():
-            namespace, record = str(item["metadata"].get("namespace")), read_lease(item)
+            namespace = str(item["metadata"].get("namespace"))
+            record = read_lease(item)
             if namespace == self._namespace or not record.holder:
                 continue
             version, since = self._seen.get(namespace, ("", now))

@@ -44,7 +44,8 @@ def unmounts_until(context: CapiContext, capi: CapiMachineView) -> datetime | No
 
     Without that report, Kubernetes leaves the volumes attached for six minutes. A drain has waited for them.
     """
-    node, shutdown = value_of(context.node), context.status.shutdown
+    node = value_of(context.node)
+    shutdown = context.status.shutdown
     if node is None or not node.reachable or not node.volumes_attached or (shutdown and shutdown.drained_at):
         return None
     since = capi.metadata.deleting_since or context.now

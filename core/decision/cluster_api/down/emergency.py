@@ -34,7 +34,9 @@ def urgent(context: CapiContext, shutdown: Shutdown) -> Plan:
     """Return the next step. The intent is stored, in status or as the kill switch in the spec."""
     if isinstance(context.capi, Absent):
         return until_gone(context, shutdown)
-    record, capi, node = context.status.reclaim, value_of(context.capi), value_of(context.node)
+    record = context.status.reclaim
+    capi = value_of(context.capi)
+    node = value_of(context.node)
     if record is not None and reclaims.in_progress(record) and not context.machine.intent.kill_switch:
         return _reclaim(context, shutdown, record)
     # Cluster API does nothing during a pause, and drains a Machine that was deleted without our annotations.
@@ -46,13 +48,15 @@ def urgent(context: CapiContext, shutdown: Shutdown) -> Plan:
 
 def _reclaim(context: CapiContext, shutdown: Shutdown, record: Reclaim) -> Plan:
     """Delete the pods on the host, wait for their end, then let Cluster API stop the host."""
-    node, step = value_of(context.node), stop_step(context, shutdown, record)
+    node = value_of(context.node)
+    step = stop_step(context, shutdown, record)
     if node is None or step.state is StopState.OUT_OF_REACH:
         return _delete(context, shutdown, messages.NODE_OUT_OF_REACH)
     if step.state is StopState.UNCONFIRMED:
         return ask(Part.PODS)
     if step.state is StopState.STOPPING:
-        text, stop = shared.leaving(reclaim_in_progress(record.reason)), stop_work(context, node)
+        text = shared.leaving(reclaim_in_progress(record.reason))
+        stop = stop_work(context, node)
         return leaving(context, step.shutdown, "", text, stop, wakes=(step.until,), reclaim=step.record)
     why = messages.NO_PODS_TO_STOP if step.state is StopState.NOTHING_TO_STOP else messages.OWNER_WANTS_HOST
     if step.empty and not node.volumes_attached:
@@ -81,7 +85,8 @@ def _delete(
         plan = unreadable(context, shutdown, context.unknown or Unknown(reasons.MACHINE_MISSING))
         return attrs.evolve(plan, groups=groups_of(*plan.groups, stop))
     # Do not use the name and kind in status: a user who may write status could make us delete any object.
-    name, version = context.machine.metadata.name, f"{CAPI_GROUP}/{context.obs.capi_version}"
+    name = context.machine.metadata.name
+    version = f"{CAPI_GROUP}/{context.obs.capi_version}"
     target = ObjectReference(api_version=version, kind=CAPI_MACHINE_KIND, name=name, uid=recorded.uid)
     text = messages.deleting_machine(f"{name}, which could not be read", why)
     return leaving(context, shutdown, "", text, required(Delete(role=Role.MACHINE, target=target)), after)

@@ -41,7 +41,8 @@ def finish(context: CapiContext) -> Plan:
     state = None if context.target.decider is Decider.DELETED else Existence.GONE
     if context.target.decider is Decider.KILL_SWITCH and Role.MACHINE in context.foreign:
         meta = context.machine.metadata
-        state, reason = Existence.FAILING, reasons.NAME_CONFLICT
+        state = Existence.FAILING
+        reason = reasons.NAME_CONFLICT
         message = messages.not_ours_to_kill(meta.namespace, meta.name)
     return Plan(
         state=state,
@@ -63,7 +64,8 @@ def finish(context: CapiContext) -> Plan:
 
 def leave_machine(context: CapiContext) -> Plan:
     """Undo what a removal has begun, because the ScheduledMachine is deleted and its machine stays."""
-    capi, node = value_of(context.capi), value_of(context.node)
+    capi = value_of(context.capi)
+    node = value_of(context.node)
     undo: list[Action] = list(uncordon(context, node)) if node is not None else []
     if capi is not None and (annotations := removal_annotations(context, capi)):
         undo.insert(0, AnnotateMachine(target=reference(capi), annotations=annotations))
@@ -96,7 +98,8 @@ def machine_stays(context: CapiContext) -> bool:
     """
     if not awaits_finalizer(context) or context.target.manner is Manner.NOW:
         return False
-    meta, capi = context.machine.metadata, value_of(context.capi)
+    meta = context.machine.metadata
+    capi = value_of(context.capi)
     if capi is not None and capi.metadata.deleting:
         return False
     return ORPHAN in meta.finalizers or (capi is not None and owned_by(capi.metadata, meta) is None)

@@ -48,7 +48,8 @@ def graceful(context: CapiContext, shutdown: Shutdown) -> Plan:
 
 def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView | None) -> Plan:
     """Wait for a deleted Machine. Without our annotations, Cluster API drains: end that at our deadline."""
-    plan, deadline = until_gone(context, shutdown), shutdown.drain_deadline
+    plan = until_gone(context, shutdown)
+    deadline = shutdown.drain_deadline
     if capi is None or isinstance(context.node, Absent) or deadline is None:
         return plan
     if context.paused_by is not None or outlasts_deadlines(context, shutdown):
@@ -62,7 +63,9 @@ def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachi
 
 def _pods_left(context: CapiContext, shutdown: Shutdown) -> Group | None:
     """Delete the pods that outlast the drain: a deletion may have failed, or Cluster API has drained."""
-    node, pods, returning = value_of(context.node), value_of(context.obs.pods), context.obs.returning
+    node = value_of(context.node)
+    pods = value_of(context.obs.pods)
+    returning = context.obs.returning
     if node is None or not pods or shutdown.drained_at:
         return None
     drain = drain_of(node, pods, (), deadline=None, now=context.removal_time, returning=returning)
@@ -105,7 +108,8 @@ def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> P
     if step.state is DrainState.EMPTY:
         return delete_machine(context, step.shutdown, capi, NODE_EMPTY, reasons.NODE_DRAINED)
     if step.state is DrainState.TIMED_OUT:
-        why, pods = drain_timed_out(step.left), best_effort(*after_timeout(step.drain, node))
+        why = drain_timed_out(step.left)
+        pods = best_effort(*after_timeout(step.drain, node))
         return delete_machine(context, step.shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT, pods)
     # Without pods, the deletion follows soon and sets all annotations together.
     return evict(context, step, node, annotate(capi, SKIP_REMEDIATION) if step.drain.remaining else None)
@@ -115,16 +119,20 @@ def _wait_for_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineVi
     """Wait for a Node that cannot be read. Delete the Machine at the deadline, but not under Hold."""
     unread = context.node if isinstance(context.node, Unknown) else context.obs.pods
     if isinstance(context.node, Absent):
-        reason, why = reasons.NODE_NOT_FOUND, messages.node_not_in_cluster(capi.metadata.name, capi.node_name)
+        reason = reasons.NODE_NOT_FOUND
+        why = messages.node_not_in_cluster(capi.metadata.name, capi.node_name)
     elif isinstance(unread, Unknown):
-        reason, why = unread.reason, unread.why
+        reason = unread.reason
+        why = unread.why
     else:
-        reason, why = reasons.NODE_DRAINING, "its pods have not been listed"
+        reason = reasons.NODE_DRAINING
+        why = "its pods have not been listed"
     over = shutdown.deadline is not None and context.removal_time >= shutdown.deadline
     if over and not outlasts_deadlines(context, shutdown):
         why = messages.removal_timed_out(why)
         return delete_machine(context, shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT)
-    text, remedy = messages.waiting_to_drain(why), HELD_AFTER_TIMEOUT if over else ""
+    text = messages.waiting_to_drain(why)
+    remedy = HELD_AFTER_TIMEOUT if over else ""
     hours = best_effort(*withdraw_hours(value_of(context.node))) if isinstance(unread, Unknown) else None
     wakes = (forced_end(context, shutdown),)
     return leaving(context, shutdown, reason, text, hours, wakes=wakes, remedy=remedy)

@@ -95,7 +95,8 @@ def _store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
         return None
     # Later reconciles have the same text: a new one would need a status write before the pods are deleted.
     why = reclaim_in_progress(context.facts.requested.reason)
-    shutdown, group = _with_pod_count(context, shutdown), None
+    shutdown = _with_pod_count(context, shutdown)
+    group = None
     if context.running is not None and not shutdown.remaining_pods:
         # The next step deletes the Machine, which needs these annotations. The cordon keeps the Node empty.
         # If the pods could not be listed, it would only be a second wait for a silent cluster.
@@ -125,7 +126,9 @@ def _drain_first(context: CapiContext, shutdown: Shutdown) -> Plan | None:
 
 def _drain(context: CapiContext, shutdown: Shutdown) -> Plan:
     """Remove the machine gracefully, and a reclaim request that was meant for the previous Machine."""
-    plan, capi, node = graceful(context, shutdown), value_of(context.capi), value_of(context.node)
+    plan = graceful(context, shutdown)
+    capi = value_of(context.capi)
+    node = value_of(context.node)
     if capi is None or node is None or context.stale is None or plan.confirm:
         return plan
     record, events = stale_request(context, capi.metadata.uid)
@@ -135,7 +138,8 @@ def _drain(context: CapiContext, shutdown: Shutdown) -> Plan:
 
 def _with_reclaim(context: CapiContext, plan: Plan) -> Plan:
     """Extend the plan to record the requested reclaim."""
-    request, node = context.facts.requested, value_of(context.node)
+    request = context.facts.requested
+    node = value_of(context.node)
     if request is None or node is None or plan.confirm:
         return plan
     record = new_reclaim(context, request, node)

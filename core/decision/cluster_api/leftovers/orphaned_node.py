@@ -86,7 +86,8 @@ def settle(context: CapiContext) -> Settlement:
     our mark is gone from it afterwards, a user has taken the Node over.
     """
     node = value_of(context.obs.last_node)
-    last, ours = context.status.last_node, node is not None and is_left_behind(context, node)
+    last = context.status.last_node
+    ours = node is not None and is_left_behind(context, node)
     if ours and node is not None and (last is None or last.name != node.name):
         last = last_node(context, node)
     if last is None:
@@ -177,7 +178,8 @@ def _returned(context: CapiContext, last: LastNode, node: NodeView) -> Settlemen
 
 def _drain_deadline(context: CapiContext) -> datetime | None:
     """Return when the drain of the Node times out, by the limits of every drain; None for never."""
-    intent, found = context.machine.intent, condition(context.status.conditions, reasons.NODE_REMOVED)
+    intent = context.machine.intent
+    found = condition(context.status.conditions, reasons.NODE_REMOVED)
     if intent.on_drain_timeout is DrainTimeout.HOLD:
         return None
     since = found.last_transition_time if found is not None and found.status == "Unknown" else None
@@ -185,10 +187,13 @@ def _drain_deadline(context: CapiContext) -> datetime | None:
 
 
 def _drain(context: CapiContext, step: Settlement, node: NodeView, deadline: datetime | None) -> Settlement:
-    pods, returning, now = value_of(context.obs.pods), context.obs.returning, context.now
+    pods = value_of(context.obs.pods)
+    returning = context.obs.returning
+    now = context.now
     drain = drain_of(node, pods or (), context.obs.blocked, deadline=deadline, now=now, returning=returning)
     never_gone = {entry.owner for entry in returning if entry.times >= NEVER_GONE}
-    urgent, late = _is_wanted_back(context, node), deadline is not None and now >= deadline
+    urgent = _is_wanted_back(context, node)
+    late = deadline is not None and now >= deadline
     running = [pod for pod in pods or () if urgent and has_to_go(pod) and not pod.deleting]
     if not late and pods is None:
         return step

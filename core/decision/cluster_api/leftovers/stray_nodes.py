@@ -35,7 +35,8 @@ def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
 
 
 def _is_stray(context: CapiContext, node: NodeView) -> bool:
-    capi, status = value_of(context.capi), context.status
+    capi = value_of(context.capi)
+    status = context.status
     if capi is None:
         # A user may have taken over the Machine of a Node with a provider id, or the Node itself.
         recorded = not is_lent(status) and status.node_ref is not None and status.node_ref.uid == node.uid

@@ -69,7 +69,8 @@ def _never_provisioned(context: CapiContext, host: DependentView, access: HostAc
     A missing provider id proves nothing: it is set after the last command. The same goes for the address of a
     pooled host, but the pool's reservation comes first.
     """
-    capi, bootstrap = value_of(context.capi), value_of(context.bootstrap)
+    capi = value_of(context.capi)
+    bootstrap = value_of(context.bootstrap)
     if host.done or context.unknown is not None or (context.foreign and has_capi_owner(host)):
         return False
     if not access.addressed and (not access.pooled or gone(context.obs.pooled_host)):
@@ -89,7 +90,8 @@ def _wanted_key(context: CapiContext, access: HostAccess) -> str:
 
     If the address was wrong, too, a working key would let k0smotron reset an unrelated host.
     """
-    spec, wanted = context.machine.spec, value_of(context.obs.pooled_host)
+    spec = context.machine.spec
+    wanted = value_of(context.obs.pooled_host)
     if not access.pooled and spec is not None:
         wanted = read_access(spec.infrastructure_spec.spec)
     return wanted.ssh_key if wanted is not None and wanted.address == access.address else ""
@@ -99,7 +101,8 @@ def _advice(context: CapiContext) -> str:
     """Name the object that the others wait for, and how to delete it by force."""
     for view in (value_of(context.infrastructure), value_of(context.bootstrap), value_of(context.capi)):
         if view is not None and view.metadata.deleting and view.metadata.finalizers:
-            meta, kind = view.metadata, reference(view).kind
+            meta = view.metadata
+            kind = reference(view).kind
             resource = f"{kind.lower()}.{group_of(view.api_version)}"
             key = view.access.ssh_key if isinstance(view, DependentView) and view.access else ""
             command = shared.remove_finalizers(resource, meta.namespace, meta.name)

@@ -69,7 +69,8 @@ def _refused(context: CapiContext) -> Plan | None:
 
     Status has to report the failed create first, so that a restarted controller also waits.
     """
-    status, check = context.status, context.spec_check
+    status = context.status
+    check = context.spec_check
     if check is None or check.reason != reasons.DRY_RUN_REFUSED or check != status.spec_check:
         return None
     ready = condition(status.conditions, reasons.READY)
@@ -107,7 +108,8 @@ def _waiting_for(context: CapiContext, what: str, *groups: Group) -> Plan:
 
 def _is_left_over(context: CapiContext, role: Role, view: DependentView) -> bool:
     """Whether an object is left from the previous Machine, and not from an unfinished create."""
-    spec, meta = context.machine.spec, view.metadata
+    spec = context.machine.spec
+    meta = view.metadata
     if (
         spec
         and view.kind != (spec.bootstrap_spec if role is Role.BOOTSTRAP else spec.infrastructure_spec).kind
@@ -181,7 +183,8 @@ def _conflict(context: CapiContext) -> Plan | None:
 def _no_cluster(context: CapiContext) -> Plan | None:
     if context.cluster is not None:
         return None
-    name, read = context.machine.intent.cluster_name, context.obs.cluster
+    name = context.machine.intent.cluster_name
+    read = context.obs.cluster
     if isinstance(read, Unknown):
         text = messages.cluster_unreadable(name, read.why)
         return _pending(context, read.reason, text, if_stalled=RUN_DOCTOR)
@@ -229,7 +232,8 @@ def _unknown_fields(context: CapiContext) -> Plan | None:
 
 
 def _waits_for_host(context: CapiContext) -> Plan | None:
-    why, users = context.obs.host_taken, context.obs.host_users
+    why = context.obs.host_taken
+    users = context.obs.host_users
     if isinstance(users, Unknown):
         return _pending(context, users.reason, messages.unreadable(users.why), if_stalled=RUN_DOCTOR)
     if not why and (user := host_user(context)) is not None:

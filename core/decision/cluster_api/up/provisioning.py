@@ -39,7 +39,8 @@ def _node_unknown(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     """Report a Node that could not be read. Change the phase only if the stored one cannot be right."""
     if not isinstance(context.node, Unknown):
         return None
-    why, failure = context.node, failure_of(context, capi)
+    why = context.node
+    failure = failure_of(context, capi)
     text = f"{messages.machine_failed(capi.metadata.name, failure)}; {why.why}" if failure else why.why
     possible = {Phase.PENDING.value, Phase.ACTIVE.value, *((Phase.ERROR.value,) if failure else ())}
     state = Existence.JOINED if was_ready(context) else Existence.JOINING
@@ -52,7 +53,8 @@ def _node_unknown(context: CapiContext, capi: CapiMachineView) -> Plan | None:
 
 
 def _provisioning(context: CapiContext, capi: CapiMachineView) -> Plan:
-    node, name = value_of(context.node), capi.metadata.name
+    node = value_of(context.node)
+    name = capi.metadata.name
     if was_ready(context) and node is not None:
         message = shared.node_not_ready(node.name)
         return keep_machine(context, capi, node, Existence.JOINED, reasons.NODE_NOT_READY, message)

@@ -66,7 +66,8 @@ def replace_unhealthy(context: CapiContext, capi: CapiMachineView) -> Plan | Non
     exempt = capi.metadata.annotations.get(SKIP_REMEDIATION, FIELD_MANAGER) != FIELD_MANAGER
     if not capi.unhealthy or context.paused_by is not None or exempt:
         return None
-    name, stored = capi.metadata.name, context.status.provisioning
+    name = capi.metadata.name
+    stored = context.status.provisioning
     # `provisioning.startedAt` is set only for a Machine whose Node was never Ready.
     if had_node(context, capi) and (stored is None or stored.started_at is None):
         text = messages.replacing_unhealthy(name, capi.unhealthy)
@@ -111,7 +112,8 @@ def _keep(
 
 def _replace(context: CapiContext, capi: CapiMachineView, plan: Plan, *, at_once: bool) -> Plan:
     """Store the intent, wait until it is due, then remove the Machine. The wait doubles with each attempt."""
-    stored, uid = context.status.provisioning or Provisioning(), capi.metadata.uid
+    stored = context.status.provisioning or Provisioning()
+    uid = capi.metadata.uid
     if context.paused_by is not None:
         return plan
     if stored.replacing != uid or stored.not_before is None:

@@ -52,7 +52,8 @@ def change_machine(fake: FakeCluster, event: ScriptEvent) -> str:
 
 
 def _presence(fake: FakeCluster, event: ScriptEvent) -> str:
-    present, spec = event.verb is Verb.PRESENT, fake.machine.spec
+    present = event.verb is Verb.PRESENT
+    spec = fake.machine.spec
     fake.owner = fake.owner.with_presence(event.index, event.at, present=present)
     unseen = present and not (spec and spec.has_agent)
     return f"no node agent notices the owner; give the machine spec.{AGENT_FIELDS}" if unseen else ""
@@ -92,7 +93,9 @@ def edited_hosts(machine: MachineView, events: Iterable[ScriptEvent]) -> Iterato
 
 
 def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
-    spec, meta, allowed = machine.spec, machine.metadata, DEFAULT_GROUPS
+    spec = machine.spec
+    meta = machine.metadata
+    allowed = DEFAULT_GROUPS
     if spec is not None and spec.node is None:
         # The cluster has accepted the present groups.
         allowed = AllowedGroups(

@@ -44,7 +44,8 @@ def read_script(script: object, fleet: Fleet, start: datetime) -> tuple[ScriptEv
         raise InvalidSpec("script", script, f"write a list of events, such as `- {_EXAMPLE}`")
     if not script:
         return ()
-    reader, events = _Reader(fleet, start), list[ScriptEvent]()
+    reader = _Reader(fleet, start)
+    events = list[ScriptEvent]()
     for index, entry in enumerate(script):
         try:
             events += reader.events(index, entry)
@@ -90,7 +91,8 @@ class _Reader:
                 entry["at"],
                 f"the simulation starts later, at {format_instant(self._start)}; start it earlier",
             )
-        end, details = self._end(entry, zones, at), _details(verb, entry)
+        end = self._end(entry, zones, at)
+        details = _details(verb, entry)
         timezone = min(zones) if len(zones) == 1 else "UTC"
         for target in dict.fromkeys(targets):
             event = ScriptEvent(index=index, at=at, verb=verb, target=target, timezone=timezone, **details)
@@ -119,9 +121,11 @@ class _Reader:
         if "until" in entry:
             if "for" in entry:
                 raise InvalidSpec("for", entry["for"], "write either `for` or `until`")
-            field, end = "until", self._instant(entry, "until", zones, at)
+            field = "until"
+            end = self._instant(entry, "until", zones, at)
         elif "for" in entry:
-            field, length = "for", entry["for"]
+            field = "for"
+            length = entry["for"]
             try:
                 end = later(at, length if isinstance(length, timedelta) else parse_span(str(length)))
             except InvalidSpec as error:
