@@ -43,9 +43,9 @@ def rows_of(line: str, width: int) -> list[FoldedRow]:
     end = 0
     in_command = False
     for first, last, continues in _words(line, width - indent):
-        mark = len(_CONTINUED) * continues
+        mark = len(_CONTINUED) if continues else 0
         if end > start and (len(before) + last - start + mark > width or (first == column and not is_wide)):
-            rows.append(FoldedRow(before, start, end, _CONTINUED * in_command))
+            rows.append(FoldedRow(before, start, end, _CONTINUED if in_command else ""))
             before = " " * max(0, min(indent, width - (last - first) - mark))
             start = first
         end = last

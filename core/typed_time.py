@@ -178,7 +178,7 @@ def parse_time(text: str) -> TypedTime:
 
 
 def _in_24_hours(match: re.Match[str]) -> str:
-    hour = int(match[1]) % 12 + 12 * (match[3].lower() == "p")
+    hour = int(match[1]) % 12 + (12 if match[3].lower() == "p" else 0)
     return f"{hour}{match[2] or ':00'}"
 
 

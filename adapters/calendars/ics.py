@@ -104,7 +104,7 @@ def event_file(
             f"iCalendar files need the packages icalendar and recurring-ical-events; {how_to_install('ical')}"
         ) from error
     # One day more on either side, for zones that are a day apart, and another for what is counted from there.
-    beside = (2 + bool(margins)) * _DAY
+    beside = (3 if margins else 2) * _DAY
     begin = first - beside
     end = last + _DAY + beside
     try:

@@ -34,7 +34,7 @@ def refuse_too_many(calendars: Sequence[Any], components: Sequence[str], begin: 
             try:
                 for start in _starts(rule, _naive(part["DTSTART"].dt), _naive(end)):
                     since_start += 1
-                    in_range += days * (start.date() >= begin)
+                    in_range += days if start.date() >= begin else 0
                     _check(in_range, since_start)
             except ValueError as error:
                 raise ValueError(f"{named}: {error}") from error

@@ -20,8 +20,10 @@ from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.status.metrics import DRAINED, TIMED_OUT, ReclaimTimes, Tally
 
 PREFIX = "fivespot"
-OK, ERROR, OUTDATED = "ok", "error", "outdated"
-"""Results of a reconcile: done, failed, or to be repeated because the data was outdated or incomplete."""
+# Results of a reconcile: done, failed, or to be repeated because the data was outdated or incomplete.
+OK = "ok"
+ERROR = "error"
+OUTDATED = "outdated"
 RESOLVED = "resolved"
 UNRESOLVED = "unresolved"
 EVICTED = "evicted"

@@ -127,7 +127,8 @@ def survey(config: AgentConfig, procfs: Procfs) -> Survey:
         jobs.append(Job(functools.partial(_examine, procfs, pid, matcher, itself)))
         jobs[-1].wait(JOB_WAIT)
     for facts, answer in filter(None, map(Job.result, jobs)):
-        hanging += [facts.pid] * facts.hangs
+        if facts.hangs:
+            hanging.append(facts.pid)
         processes += 1
         unreadable += facts.exe is None and not facts.is_kernel_thread and not facts.is_dead
         near = near_misses.of(facts, itself) if isinstance(answer, Miss) else answer

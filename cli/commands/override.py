@@ -244,4 +244,5 @@ def _told(
     end = format_instant(override.until) if override.until else "the override is removed (--clear)"
     place = ("in the cluster", "open") if override.active else ("out of the cluster", "closed")
     kept = f"{'would be' if dry_run else 'is'} kept {worded(machine, *place)}"
-    return f"{kept} until {end}; then {decides}{owner_first(machine) * override.active}"
+    waits = owner_first(machine) if override.active else ""
+    return f"{kept} until {end}; then {decides}{waits}"

@@ -223,14 +223,13 @@ async def _release(
     out = reclaimed(machine)
     if out is None:
         kept = stored_need(machine, present()).keeping
-        waits = owner_first(machine) * bool(returns_by_itself(machine) or kept)
+        waits = owner_first(machine) if returns_by_itself(machine) or kept else ""
         return MachineResult(key, "unchanged", f"has no reclaim: nothing to release{waits}")
     change = annotation_change(RECLAIM_RELEASE, out.release, RECLAIM_FIELD_MANAGER)
     warning = undo_warning(stored, change)
     if dry_run:
-        told = (
-            f"would be released from its reclaim: {out.reason}{owner_first(machine) * bool(out.kept_until)}"
-        )
+        waits = owner_first(machine) if out.kept_until else ""
+        told = f"would be released from its reclaim: {out.reason}{waits}"
         blocked = "would have its release, but that has no effect now"
         return MachineResult(key, "changed", told, warning=warning, told_if_blocked=blocked)
     machine = await patch_machine(gateway, machine, stored, change)

@@ -120,7 +120,11 @@ def _as_json(out: ReclaimedMachine, state: str) -> dict[str, object]:
 
 
 def _until(out: ReclaimedMachine) -> str:
-    ends = (out.owner_event, format_instant(out.until) if out.until else "", "next window" * out.next_window)
+    ends = (
+        out.owner_event,
+        format_instant(out.until) if out.until else "",
+        "next window" if out.next_window else "",
+    )
     kept = f"; the owner keeps it until {format_instant(out.kept_until)}" if out.kept_until else ""
     return (", or ".join(filter(None, ends)) or "you release it") + kept
 

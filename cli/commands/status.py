@@ -96,7 +96,8 @@ def _scope(selection: Selection, default: str) -> str:
     """Return where the machines are from: `namespace floor-2 with team=rates`."""
     named = {key.rpartition("/")[0] for key in selection.full_names(default)}
     scopes = named or {selection.scope(default) or ""}
-    where = "all namespaces" if "" in scopes else f"namespace{'s' * (len(scopes) > 1)} {listed(scopes)}"
+    noun = "namespaces" if len(scopes) > 1 else "namespace"
+    where = "all namespaces" if "" in scopes else f"{noun} {listed(scopes)}"
     return f"{where} with {selection.selector}" if selection.selector else where
 
 

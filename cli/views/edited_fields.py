@@ -95,8 +95,14 @@ def _old_and_new(edit: Edit) -> str:
             return f"{old} -> {new} (and {counted(len(both), 'unchanged entry', 'unchanged entries')})"
     start = max(0, len(commonprefix([old, new])) - _CONTEXT)  # noqa: RUF071 - these are no paths
     end = start + _LONGEST_VALUE
-    old, new = ("..." * bool(start) + it[start:end] + "..." * (len(it) > end) for it in (old, new))
-    return f"{old} -> {new} (cut; see -o json)"
+    return f"{_excerpt(old, start, end)} -> {_excerpt(new, start, end)} (cut; see -o json)"
+
+
+def _excerpt(text: str, start: int, end: int) -> str:
+    """Return a part of a text, with dots where it is cut."""
+    before = "..." if start else ""
+    after = "..." if len(text) > end else ""
+    return before + text[start:end] + after
 
 
 def _value(value: object) -> str:

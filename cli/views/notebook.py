@@ -40,7 +40,8 @@ def page_of_run(run: Run, timezone: str | None) -> Page:
     fleet = attrs.evolve(run.fleet, machines=tuple(it for it in run.fleet.machines if it.key in kept))
     # The command refuses such a fleet. Here, the page must not pass for the whole one.
     refused = [f"not simulated: {problem}" for problem in run.problems[:_MOST_ROWS]]
-    refused += ["run.problems has more"] * (len(run.problems) > _MOST_ROWS)
+    if len(run.problems) > _MOST_ROWS:
+        refused.append("run.problems has more")
     overview = of_run(fleet, attrs.evolve(run, warnings=(*refused, *run.warnings)))
     rows = min(len(overview.groups) + len(overview.warnings), _MOST_ROWS)
     return Page(html=page_of(overview, timezone), height=_ABOVE_ROWS + _ROW * rows)

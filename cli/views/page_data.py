@@ -86,11 +86,13 @@ class PageData:
             wanted = f"{'lent' if found.target.up else 'closed'} (Node {found.node})"
         first = group.names[0]
         several = len(group.names) > 1
-        lines = [f"{'For example, ' * several}{first} should be {wanted}."]
+        subject = f"For example, {first}" if several else first
+        lines = [f"{subject} should be {wanted}."]
         status = found.stored
         live = self._overview.live
         if live and status.phase:
-            lines.append(f"The cluster reports {status.phase}{f' for {first}' * several}: {found.waiting}")
+            phase = f"{status.phase} for {first}" if several else status.phase
+            lines.append(f"The cluster reports {phase}: {found.waiting}")
         if live and found.node_report not in found.waiting:
             lines.append(found.node_report)
         steps = (

@@ -278,7 +278,8 @@ def _needs_agent(field: str, *, is_flag: bool = True) -> Rule:
         return not reclaim.get(field) or bool(has_agent)
 
     def is_set(name: str, *, is_flag: bool) -> str:
-        return f"has(self.reclaim.{name})" + f" && self.reclaim.{name}" * is_flag
+        has_field = f"has(self.reclaim.{name})"
+        return f"{has_field} && self.reclaim.{name}" if is_flag else has_field
 
     return Rule(
         cel=(

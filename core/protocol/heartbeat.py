@@ -82,13 +82,13 @@ class Heartbeat:
         words = (
             self.digest,
             *map(self._word_for, TRIGGERS),
-            _OWNER_FIRST * self.owner_first,
+            _OWNER_FIRST if self.owner_first else "",
             self._word_for(AWAY_FOR),
             self.answer.value if self.answer else "",
             self._word_for(KEEP_AWAKE),
             self._word_for(WAKE_UP),
             _HOST_STOPS if self.host_stops else "",
-            _MEMORY_SHORT * self.memory_short,
+            _MEMORY_SHORT if self.memory_short else "",
             *(f"{_END}{uid}" for uid in sorted(self.pods_to_end)),
         )
         return " ".join(filter(None, words))

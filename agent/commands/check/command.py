@@ -83,7 +83,9 @@ def command(options: Options) -> None:
 def as_installed(options: Options, unit: str) -> Options:
     """Return the options of the running command, with those of the agent's unit where none is given."""
     given = [name.replace("_", "-") for name in attrs.fields_dict(Options) if is_given(name)]
-    kept = kept_options(options_in(unit) or {}, given + ["kubeconfig"] * bool(os.environ.get("KUBECONFIG")))
+    if os.environ.get("KUBECONFIG"):
+        given.append("kubeconfig")
+    kept = kept_options(options_in(unit) or {}, given)
     return attrs.evolve(
         options,
         from_node=options.from_node or (follows_node(unit) and "config" not in given),
@@ -180,7 +182,7 @@ def _sleep_lock(node: NodeState | None) -> Iterator[str]:
     from fivespot.adapters.node.sleep import block_sleep  # noqa: PLC0415 - saves memory in `run`
 
     block_sleep("5spot-agent check").close()
-    battery = "; the host runs on battery, so it may sleep now" * is_on_battery(power_supplies())
+    battery = "; the host runs on battery, so it may sleep now" if is_on_battery(power_supplies()) else ""
     yield f"logind grants it{battery}"
 
 

@@ -92,7 +92,7 @@ class Programs:
     @property
     def problem(self) -> str:
         """Why a listed program may run unnoticed; empty if none can."""
-        return _TOO_MANY * (waiting() >= LIMIT_OLD)
+        return _TOO_MANY if waiting() >= LIMIT_OLD else ""
 
     def use(self, config: AgentConfig) -> None:
         """Take another list. A process no longer counts by an entry that this list lacks."""
@@ -195,7 +195,7 @@ class Programs:
         self._hanging[facts.pid] = facts.started
         if len(self._hanging) <= _MAX_LOGGED:
             text = "a read hangs, so only the name of this process counts; check the host's network mounts"
-            rest = ". Further processes are not logged" * (len(self._hanging) == _MAX_LOGGED)
+            rest = ". Further processes are not logged" if len(self._hanging) == _MAX_LOGGED else ""
             self._telemetry.log("warning", text + rest, at=None, pid=facts.pid, **_names(facts))
 
 

@@ -43,7 +43,8 @@ class Pattern:
     @property
     def qualifiers(self) -> str:
         """Its prefixes, without `argv:`."""
-        return EXCEPT * self.exception + EXACT * self.exact + NOCASE * self.ignore_case
+        applies = {EXCEPT: self.exception, EXACT: self.exact, NOCASE: self.ignore_case}
+        return "".join(prefix for prefix, is_set in applies.items() if is_set)
 
     @property
     def entry(self) -> str:

@@ -72,7 +72,10 @@ def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
             if loan.just_requested
             else "So this request has no effect."
         ]
-        lines += [] if kept or loan.hold else ["It may be lent later." + f" {HOW_TO_KEEP}" * loan.is_closed]
+        if not kept and not loan.hold:
+            lines.append(
+                f"It may be lent later. {HOW_TO_KEEP}" if loan.is_closed else "It may be lent later."
+            )
     causes = other_causes(loan) if loan.is_closed else []
     return CommandReply(loan.is_settled, [*lines, *kept, *causes, *limits_of_request(loan)])
 
@@ -98,7 +101,9 @@ def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> Co
     if loan.waiting_until is not None:
         return CommandReply(ok=False, lines=[lent_line(loan), *keep_lines(loan, zone), *causes])
     if before.is_kept or before.waiting_until is not None:
-        done = "You no longer keep this machine." + " It may be lent by its schedule." * (not causes)
+        done = "You no longer keep this machine."
+        if not causes:
+            done += " It may be lent by its schedule."
         return CommandReply(ok=True, lines=[done, *causes])
     return CommandReply(
         ok=True, lines=["This has no effect: no `request --until` keeps this machine.", *causes]

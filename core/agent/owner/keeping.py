@@ -86,9 +86,9 @@ def why_not_until(until: datetime, now: datetime) -> str:
     """Return why the owner cannot keep the host until then; empty if the owner can."""
     if until <= now:
         return "that time has passed; write one in the future"
-    return "that is more than a week from now; for longer, ask your IT department" * (
-        until - now > LONGEST_KEEP
-    )
+    if until - now > LONGEST_KEEP:
+        return "that is more than a week from now; for longer, ask your IT department"
+    return ""
 
 
 def keep_patch(node: NodeState, until: datetime, now: datetime) -> dict[str, Any]:

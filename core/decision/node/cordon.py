@@ -41,7 +41,7 @@ def lifted_cordon_events(context: ReconcileContext, node: NodeView) -> tuple[Eve
         and context.removal_time >= removal.drain_deadline
     )
     lifts = late and context.keeps_host and context.paused_by is None and cordoned_by_us(context, node)
-    return (cordon_lifted(context, node),) * lifts
+    return (cordon_lifted(context, node),) if lifts else ()
 
 
 def cordon_lifted(context: ReconcileContext, node: NodeView) -> Event:

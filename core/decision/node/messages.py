@@ -140,7 +140,8 @@ def _without_agent(spec: ScheduledMachineSpec, *, lent: bool) -> str:
     """Return what follows from an agent that does not report."""
     triggers = _asked(spec, "the owner's programs", events_of(spec.triggers))
     waits = not lent and spec.reclaim is not None and spec.reclaim.away_for is not None
-    return f"{'the Node does not open, and ' * waits}{triggers} may not give the host back"
+    risk = f"{triggers} may not give the host back"
+    return f"the Node does not open, and {risk}" if waits else risk
 
 
 def _pods_of(spec: ScheduledMachineSpec) -> str:

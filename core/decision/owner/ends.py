@@ -35,7 +35,9 @@ class Ends:
     @property
     def owner_event(self) -> str:
         """The event by which the owner's side ends the cause, in words; empty without one."""
-        return messages.away(self.absence.text) if self.absence else messages.NAMED_TIME * self.keeping
+        if self.absence:
+            return messages.away(self.absence.text)
+        return messages.NAMED_TIME if self.keeping else ""
 
     @property
     def by_owner(self) -> str:

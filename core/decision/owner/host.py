@@ -37,7 +37,8 @@ def last_report(machine: MachineView, now: datetime) -> HostReport:
     until = stored_keeping(machine)
     intent = machine.intent
     waits = intent.away_for is not None and machine.status.decided_by == Decider.OWNER.value
-    return HostReport(until if until and now < until else None, messages.unknown(intent.node_name) * waits)
+    why = messages.unknown(intent.node_name) if waits else ""
+    return HostReport(until if until and now < until else None, why)
 
 
 def stored_keeping(machine: MachineView) -> datetime | None:

@@ -24,7 +24,7 @@ def kept(node: str, until: datetime) -> str:
 def awaits_owner(node: str, away_for: str, *, lock_unreported: bool) -> str:
     text = f"waiting until the owner of Node {node} has been away for {away_for}"
     unreported = "; its desktop has not reported a lock yet, and some never do: then only a logout counts"
-    return text + unreported * lock_unreported
+    return text + unreported if lock_unreported else text
 
 
 def awaits_agent(node: str, away_for: str) -> str:

@@ -28,7 +28,7 @@ def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason:
         plan,
         groups=groups_of(*plan.groups, best_effort(*ends)),
         disturbed=disturbed,
-        remedy=cordon_stays(context.mark) * steps.has_our_cordon(node),
+        remedy=cordon_stays(context.mark) if steps.has_our_cordon(node) else "",
         if_stalled=disturbed.message if unwanted and disturbed is not None else "",
         wakes=(*plan.wakes, *wakes),
     )

@@ -30,7 +30,7 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
     waits = _has_agent(context) or lacks_taints(context, node)
     plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
     stored = (context.status.last_node, context.status.reclaim, context.status.shutdown)
-    events = (cordon_lifted(context, node),) * steps.has_our_cordon(node)
+    events = (cordon_lifted(context, node),) if steps.has_our_cordon(node) else ()
     news = events or context.obs.failure is not None or stored != (plan.last_node, plan.reclaim, None)
     # The loan removes a request from the closed Node, so its pods end first.
     ends = pods.next_ends(context, node, urgent=True)[0] if pods.must_end_now(context, node) else ()

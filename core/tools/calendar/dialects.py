@@ -20,7 +20,7 @@ def day_meant(at: date, home: tzinfo) -> date:
     if at.tzname() != "UTC":
         return at.date()
     ends_day = _ends_day(at)
-    midnight = at.replace(second=0) + _MINUTE * ends_day
+    midnight = at.replace(second=0) + (_MINUTE if ends_day else timedelta())
     if midnight.minute % 15 or _DATE_LINE[0] <= midnight.time() <= _DATE_LINE[1]:
         return at.astimezone(home).date()
     return (midnight + timedelta(hours=12, days=-ends_day)).date()
@@ -49,4 +49,5 @@ def whole_minutes(start: datetime, end: datetime, home: tzinfo) -> tuple[datetim
     end = end.astimezone(UTC)
     if start >= end:
         return start.replace(second=0), start.replace(second=0)
-    return start.replace(second=0), end.replace(second=0) + _MINUTE * bool(end.second or until_midnight)
+    rounding = _MINUTE if end.second or until_midnight else timedelta()
+    return start.replace(second=0), end.replace(second=0) + rounding

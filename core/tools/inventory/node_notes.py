@@ -64,7 +64,8 @@ def drain_notes(
         elif evicted := {it.key: it for it in found if has_to_go(it) and not it.skips_drain}:
             bare = [name for name, pod in evicted.items() if not pod.owner]
             lost = f"; no controller replaces {listed(bare, _PODS)}" if bare else ""
-            named = listed(evicted, _PODS) + lost + see * (len(evicted) > _PODS)
+            more_pods = see if len(evicted) > _PODS else ""
+            named = listed(evicted, _PODS) + lost + more_pods
             notes.append(warning(f"5-Spot will evict these pods from {node}: {named}"))
         else:
             empty.append(node)

@@ -68,7 +68,7 @@ def _lines(numbers: Sequence[int]) -> str:
     firsts = (number for number in numbers if number - 1 not in known)
     lasts = (number for number in numbers if number + 1 not in known)
     ranges = ", ".join(f"{a}-{b}" if a < b else str(a) for a, b in zip(firsts, lasts, strict=True))
-    return f"line{'s' * (len(numbers) > 1)} {ranges}"
+    return f"lines {ranges}" if len(numbers) > 1 else f"line {ranges}"
 
 
 def cell_notes(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> list[str]:

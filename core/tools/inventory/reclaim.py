@@ -89,7 +89,7 @@ def _hold_notes(machine: Mapping[str, Any]) -> list[str]:
     by_hand = "follows the rule to rejoin instead" if rejoins else stays
     return [
         opens,
-        *[blind] * (not any(reclaim.get(it.field) for it in TRIGGERS)),
+        *([] if any(reclaim.get(it.field) for it in TRIGGERS) else [blind]),
         f"a machine that is reclaimed by hand {by_hand}",
     ]
 

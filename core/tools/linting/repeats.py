@@ -30,6 +30,8 @@ def _what(finding: Finding) -> tuple[Level, str, str]:
 
 def _others(first: Finding, others: Sequence[Finding]) -> str:
     has_own = any(shown(each.value) != shown(first.value) for each in others)
-    count = f"the same {counted(len(others), 'more time')}{', each with its own value' * has_own}"
+    count = f"the same {counted(len(others), 'more time')}"
+    if has_own:
+        count += ", each with its own value"
     some = ", ".join(f"{it.object} ({located(it.file, it.line)})" for it in others[: FEW - 1])
     return f"{count}, such as {some}; -o json lists all"

@@ -116,7 +116,10 @@ def _delays(machine: Machine, wanted: Explanation) -> list[str]:
     if machine.view.intent.kill_switch:
         return []
     awaits = awaits_first_answer(wanted.target, wanted.verdict)
-    return ["after its pause"] * bool(machine.paused_by) + ["unless its provider is active at once"] * awaits
+    clauses = ["after its pause"] if machine.paused_by else []
+    if awaits:
+        clauses.append("unless its provider is active at once")
+    return clauses
 
 
 def _effect(machine: Machine, wanted: Explanation) -> str:

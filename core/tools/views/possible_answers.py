@@ -33,10 +33,12 @@ class Scenario:
 
     def condition(self, machine: str) -> str:
         """Return the answers that concern a machine, as a clause."""
-        return " and ".join(
-            f"{'the edited ' * it.edited}{it.key[0]}/{it.key[2]} is {'in' * (not self.answers[it])}active"
-            for it in sorted(self.unknowns[machine])
-        )
+        return " and ".join(map(self._clause, sorted(self.unknowns[machine])))
+
+    def _clause(self, unknown: UnknownAnswer) -> str:
+        kind, _, name = unknown.key
+        clause = f"{kind}/{name} is {'active' if self.answers[unknown] else 'inactive'}"
+        return f"the edited {clause}" if unknown.edited else clause
 
 
 def scenarios(old: Fleet, new: Fleet) -> Iterator[Scenario]:

@@ -85,7 +85,7 @@ async def _try(client: Operations, namespace: str, create: Create) -> DryRunErro
 
 
 class LaterDryRuns:
-    """Calls `check` for each added key after `wait_for_turn` has returned, so no reconcile waits for a dry run."""
+    """Checks each added key in the background, after `wait_for_turn`. So no reconcile waits for a dry run."""
 
     def __init__(self, clock: Clock, wait_for_turn: Callable[[], Awaitable[None]]) -> None:
         self._queue: WorkQueue[str] = WorkQueue(clock, tenant=namespace_of)
