@@ -11,7 +11,7 @@ import attrs
 import click
 
 from fivespot.adapters.streams import drop_output
-from fivespot.cli.commands.diff_fleets import from_cluster, from_files, selected
+from fivespot.cli.compared_fleets import from_cluster, from_files, selected
 from fivespot.cli.fleets import advice_last, path_arguments, reader_warnings
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.election import lease_options

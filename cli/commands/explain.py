@@ -2,9 +2,8 @@
 
 import shutil
 import sys
-from collections.abc import Callable, Iterator, Sequence
-from datetime import datetime
-from typing import TYPE_CHECKING, assert_never
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 import attrs
 import click
@@ -16,23 +15,15 @@ from fivespot.cli.options.groups import group_options
 from fivespot.cli.options.instants import TIME, ZONE, follow_clock, instant_of, present
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import selection_options
-from fivespot.cli.output import clock, columns, echo_json, echo_remarks, instant_or_null, output_option, span
-from fivespot.cli.simulation.verdicts import verdict_text
+from fivespot.cli.output import echo_json, echo_remarks, output_option
 from fivespot.cli.terminal import progress
-from fivespot.cli.trees import tree_as_lines
+from fivespot.cli.views.explanation import as_json, as_lines
 from fivespot.cli.views.history import last_window_line, period_as_json
 from fivespot.cli.views.words import warn_unchecked
-from fivespot.core.api.codec import encode
-from fivespot.core.api.machine_status import Decider, ReclaimState, Shutdown
-from fivespot.core.decision.node.notice import Notice
-from fivespot.core.decision.reclaim.manual import release_command
-from fivespot.core.decision.reclaim.request import repeats_of
 from fivespot.core.folding import rows_of
-from fivespot.core.instant import NO_END, format_instant
-from fivespot.core.names import LEADER_LEASE, OVERRIDE
-from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, WAKE_UP, events_of
-from fivespot.core.text import counted, listed, one_line
-from fivespot.core.tools.explanation import Explanation, explain
+from fivespot.core.names import LEADER_LEASE
+from fivespot.core.text import one_line
+from fivespot.core.tools.explanation import explain
 from fivespot.core.tools.fleet import Fleet
 from fivespot.core.tools.history import histories, last_write, lost_in_a_row, past_warnings
 from fivespot.core.tools.outages import node_outage
@@ -41,7 +32,6 @@ from fivespot.core.tools.simulation.unknown_answers import provider_warnings
 from fivespot.core.tools.views.attention import holdups
 from fivespot.core.tools.views.obstacles import Obstacles
 from fivespot.core.typed_time import TypedTime
-from fivespot.core.zones import zone
 
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups
@@ -123,13 +113,13 @@ def command(
     history = histories(fleet, read_at, led_until=obstacles.outages.led_until)[0]
     if output == "json":
         window = {"lastWindow": period_as_json(history.last_window)} if history.last_window else {}
-        echo_json(_as_json(explained) | {"warnings": warnings} | window)
+        echo_json(as_json(explained) | {"warnings": warnings} | window)
     else:
         timezone = display_tz or explained.timezone
         # A script gets the released lines, unless the window was lost.
         is_shown = sys.stdout.isatty() or lost_in_a_row(history) > 0
         lines = list(
-            _as_lines(explained, timezone, warnings, last_window_line(history, timezone) if is_shown else "")
+            as_lines(explained, timezone, warnings, last_window_line(history, timezone) if is_shown else "")
         )
         click.echo("\n".join([*lines, "", lines[0]] if _scrolls(lines) else lines))
 
@@ -165,225 +155,3 @@ def _from_cluster(
                 return fleet.with_pauses(obstacles.pauses), obstacles
 
     return asyncio.run(read())
-
-
-def _as_lines(
-    explained: Explanation, timezone: str, warnings: Sequence[str], last_window: str
-) -> Iterator[str]:
-    local = zone(timezone)
-
-    def instant(at: datetime) -> str:
-        at = at.replace(microsecond=0)
-        away = at - explained.at
-        far = (
-            f"in {span(away)}" if at > explained.at else f"{span(-away)} ago" if at < explained.at else "now"
-        )
-        return f"{format_instant(at)} ({clock(at, local)}), {far}"
-
-    yield f"{explained.machine} should be {'up' if explained.target.up else 'down'}: {explained.target.why}"
-    yield ""
-    tree = explained.tree
-    phase = explained.phase
-    waiting = explained.waiting
-    kept = explained.kept_until
-    facts = [
-        ("at", f"{format_instant(explained.at)} ({clock(explained.at, local)}, {local.key})"),
-        (
-            "phase",
-            "unknown: it has no status" if phase is None else f"{phase.value}, according to its status",
-        ),
-        ("node", explained.node),
-        ("", "" if explained.node_report == waiting else explained.node_report),
-        ("provider", _provider(explained)),
-        ("", tree.why if tree and explained.verdict.resolved and not tree.members else ""),
-        ("", f"since {instant(explained.since)}" if explained.since is not None else ""),
-        ("last answer", _last_answer(explained)),
-        ("next", _next(explained, instant(end) if (end := explained.decides_until) else None)),
-        ("owner", f"keeps the Node closed until {instant(kept)}" if kept and kept != end else ""),
-        ("controller", "" if waiting == explained.target.why else waiting or "has nothing to do"),
-        *(("warning", text) for text in (*warnings, explained.agent_report)),
-        *_notice(explained.notice, instant),
-        *_removal(explained.stored.shutdown, instant),
-        *_reclaim(explained, instant),
-        *(("" if number else "node agent", text) for number, text in enumerate(_agent(explained))),
-        ("last window", last_window),
-    ]
-    yield from columns([fact for fact in facts if fact[1]], indent="  ")
-    yield ""
-    if tree is not None and tree.members:
-        yield from (f"  {line}" for line in tree_as_lines(tree))
-        yield ""
-    yield "  The first of these that applies decides:"
-    first = next((step for step in explained.steps if step.decides), None)
-    rows = [("=>" if step is first else "  ", step.decider.value, step.text) for step in explained.steps]
-    yield from columns(rows, indent="  ")
-
-
-def _agent(explained: Explanation) -> Iterator[str]:
-    yield from (f'"{program.entry}" {program.reason}' for program in explained.programs)
-    yield from events_of(explained.triggers)
-    if explained.on_load is not None:
-        yield f"onLoad: the limit is {explained.on_load}, in cores over 30 seconds"
-    if explained.away_for is not None:
-        yield f"awayFor: the Node opens only when the owner has been away for {explained.away_for.text}"
-    if explained.keep_awake:
-        yield "keepAwake: while the host is lent, it does not sleep, unless it runs on battery"
-    if explained.wake_up:
-        yield "wakeUp: if the host sleeps, a timer of its own wakes it for the next loan"
-
-
-def _provider(explained: Explanation) -> str:
-    verdict = explained.verdict
-    if not explained.provider:
-        return verdict.message
-    said = f"{explained.provider}: {verdict_text(explained)}"
-    if not verdict.resolved:
-        return f"{said}: {verdict.message}"
-    return f"{said}, {'computed for this instant' if explained.computed else 'according to its status'}"
-
-
-def _last_answer(explained: Explanation) -> str:
-    """Return the last answer in status. It counts while the provider has none."""
-    if explained.held is None:
-        return ""
-    answer = "active" if explained.held else "inactive"
-    answer += f", from {explained.held_from}" if explained.held_from else ""
-    return f"{answer}; it counts now" if explained.target.decider is Decider.HELD else answer
-
-
-def _next(explained: Explanation, instant: str | None) -> str:
-    """Return what will change the decision, and when."""
-    provider = explained.provider or "the provider"
-    decider = explained.target.decider
-    match decider:
-        case Decider.DELETED:
-            return "nothing: it is being deleted"
-        case Decider.KILL_SWITCH:
-            return "when spec.killSwitch is set to false"
-        case Decider.RECLAIM:
-            return _release(explained, instant)
-        case Decider.DISABLED:
-            return "when spec.enabled is set to true"
-        case Decider.CLUSTER_DELETING:
-            return "nothing: its Cluster is being deleted"
-        case Decider.OWNER:
-            away = "when the node agent reports that the owner is away"
-            away += "" if explained.agent_report else "; that needs no command"
-            return f"the owner's request ends {instant}" if instant else away
-        case Decider.OVERRIDE:
-            removed = f"when the annotation {OVERRIDE} is removed"
-            return f"{provider} decides again {instant}" if instant else removed
-        case Decider.PROVIDER:
-            up = "up" if explained.until == explained.decides_until else f"{provider} turns active"
-            change = f"{'down' if explained.target.up else up} {instant}"
-            return change if instant else f"unknown: {provider} announces no change"
-        case Decider.HELD:
-            ends = "stops changing its answer" if explained.verdict.resolved else "can be read again"
-            return f"when {provider} {ends}"
-        case Decider.NEVER_RESOLVED:
-            return f"when {provider} can be read"
-        case _:
-            assert_never(decider)
-
-
-def _release(explained: Explanation, instant: str | None) -> str:
-    namespace, _, name = explained.machine.partition("/")
-    when = ", ".join(filter(None, ("at the next window" if explained.rejoin else None, instant)))
-    ways = (explained.hold_ends, when, f"with: {release_command(namespace, name)}")
-    return f"released {', or '.join(filter(None, ways))}"
-
-
-def _notice(notice: Notice | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
-    if notice is None:
-        return
-    if notice.leaves_at is not None:
-        yield "notice", f"the Node is labelled to leave at {instant(notice.leaves_at)}"
-    elif notice.stays_until is not None:
-        yield "notice", "no end is announced, so the Node has the label hours-left, but no taint"
-    else:
-        yield "notice", "no end is announced, so the Node has neither label nor taint"
-    if notice.stays_until is not None and notice.stays_until < NO_END:
-        yield "", f"hours-left counts until {instant(notice.stays_until)}; it may stay longer"
-    if notice.taint_at is not None:
-        yield "", f"it takes no new pods from {instant(notice.taint_at)}"
-
-
-def _removal(shutdown: Shutdown | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
-    if shutdown is None:
-        return
-    begun = "not started yet" if shutdown.started_at is None else f"since {instant(shutdown.started_at)}"
-    yield "removal", f"{shutdown.manner.value}, {begun}"
-    if shutdown.drained_at is not None:
-        yield "", f"drained {instant(shutdown.drained_at)}"
-    elif shutdown.drain_deadline is not None:
-        yield "", f"drains until {instant(shutdown.drain_deadline)}"
-    if shutdown.deadline is not None:
-        yield "", f"ends at the latest {instant(shutdown.deadline)}"
-    if shutdown.remaining_pods:
-        yield "", f"{counted(shutdown.remaining_pods, 'pod')} left"
-    for protected in shutdown.blocked_by:
-        yield "", f"protected: {protected}"
-
-
-def _reclaim(explained: Explanation, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
-    reclaim = explained.stored.reclaim
-    kept = "kept closed" if explained.node else "kept out of the cluster"
-    if reclaim is None or reclaim.state is None:
-        return
-    state = "in progress" if reclaim.state is ReclaimState.IN_PROGRESS else kept
-    # With --at, the stored hold may have ended by then.
-    applies = any(step.decides for step in explained.steps if step.decider is Decider.RECLAIM)
-    yield "reclaim", f"{state if applies else 'has ended'}: {reclaim.reason or 'no reason given'}"
-    if reclaim.observed_at is not None:
-        yield "", f"noticed {instant(reclaim.observed_at)}"
-    if reclaim.running_pods:
-        yield "", f"it has not ended these pods: {listed(reclaim.running_pods, 10)}"
-    if repeats := repeats_of(reclaim):
-        yield "", f"a repeated reclaim: rejoinAfter is doubled {counted(repeats, 'time')}, up to 24h"
-
-
-def _as_json(explained: Explanation) -> dict[str, object]:
-    shutdown = explained.stored.shutdown
-    reclaim = explained.stored.reclaim
-    return {
-        "machine": explained.machine,
-        "at": format_instant(explained.at),
-        "up": explained.target.up,
-        "decidedBy": explained.target.decider.value,
-        "why": explained.target.why,
-        "until": instant_or_null(explained.until),
-        "manner": None if explained.target.up else explained.target.manner.value,
-        "chain": [{"step": s.decider.value, "decides": s.decides, "text": s.text} for s in explained.steps],
-        "provider": explained.provider,
-        "tree": explained.tree and attrs.asdict(explained.tree),
-        "verdict": verdict_text(explained),
-        "verdictMessage": explained.verdict.message,
-        "verdictSince": instant_or_null(explained.since),
-        "verdictComputed": explained.computed,
-        "nextTransition": instant_or_null(explained.next_transition),
-        "held": explained.held,
-        "heldFrom": explained.held_from,
-        "phase": explained.phase.value if explained.phase is not None else None,
-        "waiting": explained.waiting,
-        "shutdown": encode(shutdown) if shutdown is not None else None,
-        "reclaim": encode(reclaim) if reclaim is not None else None,
-        "rejoin": explained.rejoin.value if explained.rejoin is not None else None,
-        "notice": explained.notice
-        and {
-            "leavesAt": instant_or_null(explained.notice.leaves_at),
-            "taintAt": instant_or_null(explained.notice.taint_at),
-        },
-        "programs": [
-            {"entry": program.entry, "list": program.destination.value, "pattern": program.pattern}
-            for program in explained.programs
-        ],
-        **{trigger.field: getattr(explained, trigger.key) for trigger in explained.triggers},
-        **({AWAY_FOR.field: explained.away_for.text} if explained.away_for else {}),
-        **({KEEP_AWAKE.field: True} if explained.keep_awake else {}),
-        **({WAKE_UP.field: True} if explained.wake_up else {}),
-        **({"holdEnds": explained.hold_ends} if explained.hold_ends else {}),
-        **({"keptUntil": format_instant(explained.kept_until)} if explained.kept_until else {}),
-        **({"agentReport": explained.agent_report} if explained.agent_report else {}),
-        **({"node": explained.node} if explained.node else {}),
-        **({"nodeReport": explained.node_report} if explained.node_report else {}),
-    }

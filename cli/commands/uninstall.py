@@ -1,14 +1,12 @@
 """`5spot uninstall`: let every machine go. A Machine stays in its cluster, and a plain Node closed."""
 
 import asyncio
-import itertools
 from collections.abc import Sequence
 from datetime import timedelta
 from typing import TYPE_CHECKING
 
 import click
 
-from fivespot.cli.commands.uninstall_nodes import clean_nodes
 from fivespot.cli.options.cluster import ClusterAccess, cluster_and_user_options
 from fivespot.cli.options.instants import SPAN
 from fivespot.cli.options.selection import require_one_scope, selection_options
@@ -21,12 +19,9 @@ from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.text import counted, listed, one_line
 from fivespot.core.tools.machine_changes import (
     closed_node_notes,
-    finalizer_patch,
-    kinds_that_stay,
     left_on_nodes,
     node_warning,
     plain_node,
-    propagation,
     reset_warning,
     secret_of,
     what_stays,
@@ -120,6 +115,7 @@ async def _uninstall(
 ) -> "tuple[list[Object], list[Cleanup], str]":
     """Return the machines, the changes to Nodes and a summary. Without `drain_timeout`, change nothing."""
     from fivespot.adapters.kube.client.errors import KindNotServed  # noqa: PLC0415 - not for --help
+    from fivespot.adapters.kube.uninstall import clean_nodes, release  # noqa: PLC0415
 
     kind = SCHEDULED_MACHINE
     yes = drain_timeout is not None
@@ -151,7 +147,7 @@ async def _uninstall(
             return machines, cleanups, "\n".join([summary, *notes])
         with progress(f"deleting {count}"):
             for machine in machines:
-                await _release(gateway, resource, machine)
+                await release(gateway, resource, machine, lambda text: echo_remarks(warnings=[text]))
             others = [each for each in machines if not plain_node(each)]
             await _wait_for_collector(gateway, resource, namespace, others)
         plain = [*filter(plain_node, machines)]
@@ -180,65 +176,6 @@ async def _next_step(gateway: "Gateway", resource: "Resource", advice: str) -> s
     return advice
 
 
-async def _release(gateway: "Gateway", resource: "Resource", machine: "Object") -> None:
-    """Delete the object without its dependents, and remove our finalizer. The controller may do so, too."""
-    from fivespot.adapters.kube.client.conflicts import despite_conflicts  # noqa: PLC0415 - not for --help
-    from fivespot.adapters.kube.client.errors import NotFound  # noqa: PLC0415
-
-    async def drop_finalizer(found: "Object") -> None:
-        if patch := finalizer_patch(found):
-            await gateway.merge_patch(resource, namespace, name, patch)
-
-    meta = machine["metadata"]
-    namespace = meta["namespace"]
-    name = meta["name"]
-    try:
-        # First, so that an interruption loses no Machine. Then again: a controller may have adopted it.
-        await _disown(gateway, machine, warn=True)
-        found = await gateway.delete(resource, namespace, name, meta["uid"], propagation=propagation(machine))
-        await _disown(gateway, machine, warn=False)
-        if found is not None:
-            await despite_conflicts(gateway, resource, found, drop_finalizer)
-    except NotFound as error:
-        if error.kind_not_served:
-            raise
-
-
-async def _disown(gateway: "Gateway", machine: "Object", *, warn: bool) -> None:
-    """Orphan the objects that stay, if the user may. The garbage collector misses kinds that are new."""
-    from fivespot.adapters.kube.client.errors import Forbidden, KindNotServed, unless_gone  # noqa: PLC0415
-    from fivespot.adapters.kube.runtime.deletion import disown  # noqa: PLC0415 - not for --help
-
-    meta = machine["metadata"]
-    for group, kind in kinds_that_stay(machine):
-        try:
-            resource = await gateway.resolve(group, kind)
-            await unless_gone(disown(gateway, resource, meta["namespace"], meta["name"], meta["uid"]))
-        except KindNotServed:
-            continue
-        except Forbidden as error:
-            if warn:
-                echo_remarks(warnings=[f"the garbage collector has to orphan this {kind}: {error}"])
-
-
-async def _remaining(
-    gateway: "Gateway",
-    resource: "Resource",
-    namespace: str | None,
-    machines: "Sequence[Object]",
-    seconds: float,
-) -> "list[Object]":
-    """Wait until the objects are gone, and return those that still exist after this time."""
-    uids = {each["metadata"]["uid"] for each in machines}
-    for waited in itertools.count():
-        found = await gateway.list(resource, namespace)
-        left = [each for each in found.each() if each["metadata"]["uid"] in uids]
-        if not left or waited >= seconds:
-            break
-        await asyncio.sleep(1)
-    return left
-
-
 async def _wait_for_nodes(
     gateway: "Gateway",
     resource: "Resource",
@@ -253,12 +190,14 @@ async def _wait_for_nodes(
     Raises:
         click.ClickException: some still exist after this time.
     """
+    from fivespot.adapters.kube.uninstall import wait_until_gone  # noqa: PLC0415 - not for --help
+
     if not machines:
         return
     click.echo(f"Waiting for the controller to close {counted(len(machines), 'Node')}; {_START}", err=True)
     click.echo(f"To see what a drain waits for: 5spot explain {name_of(machines[0])}", err=True)
     with progress("draining Nodes"):
-        left = await _remaining(gateway, resource, namespace, machines, drain_timeout.total_seconds())
+        left = await wait_until_gone(gateway, resource, namespace, machines, drain_timeout.total_seconds())
     if left:
         # The next run does not see the machines that are gone by then.
         by_hand = open_command(sorted(set(map(plain_node, machines))))
@@ -292,7 +231,9 @@ async def _wait_for_collector(
     Raises:
         click.ClickException: some still exist after a minute.
     """
-    if not (left := await _remaining(gateway, resource, namespace, machines, _COLLECTOR_TIMEOUT)):
+    from fivespot.adapters.kube.uninstall import wait_until_gone  # noqa: PLC0415 - not for --help
+
+    if not (left := await wait_until_gone(gateway, resource, namespace, machines, _COLLECTOR_TIMEOUT)):
         return
     count = counted(len(left), "ScheduledMachine still exists", "ScheduledMachines still exist")
     raise click.ClickException(

@@ -1,0 +1,107 @@
+"""The requests and waits of `5spot uninstall`."""
+
+import asyncio
+import itertools
+from collections.abc import Callable, Collection, Sequence
+
+from fivespot.adapters.kube.client.conflicts import despite_conflicts
+from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotServed, NotFound, unless_gone
+from fivespot.adapters.kube.client.gateway import Gateway
+from fivespot.adapters.kube.client.resources import NODES, Object, Resource
+from fivespot.adapters.kube.runtime.deletion import disown
+from fivespot.core.tools.machine_changes import finalizer_patch, kinds_that_stay, propagation
+from fivespot.core.tools.node_cleanup import Cleanup, cleanup_of
+
+
+async def release(gateway: Gateway, resource: Resource, machine: Object, warn: Callable[[str], None]) -> None:
+    """Delete the object without its dependents, and remove our finalizer. The controller may do so, too.
+
+    `warn` gets a sentence for each dependent that the user may not orphan.
+    """
+
+    async def drop_finalizer(found: Object) -> None:
+        if patch := finalizer_patch(found):
+            await gateway.merge_patch(resource, namespace, name, patch)
+
+    meta = machine["metadata"]
+    namespace = meta["namespace"]
+    name = meta["name"]
+    try:
+        # First, so that an interruption loses no Machine. Then again: a controller may have adopted it.
+        for problem in await _disown(gateway, machine):
+            warn(problem)
+        found = await gateway.delete(resource, namespace, name, meta["uid"], propagation=propagation(machine))
+        await _disown(gateway, machine)
+        if found is not None:
+            await despite_conflicts(gateway, resource, found, drop_finalizer)
+    except NotFound as error:
+        if error.kind_not_served:
+            raise
+
+
+async def _disown(gateway: Gateway, machine: Object) -> list[str]:
+    """Orphan the objects that stay, since the garbage collector misses kinds that are new.
+
+    Returns:
+        A sentence for each object that the user may not change.
+    """
+    problems = []
+    meta = machine["metadata"]
+    for group, kind in kinds_that_stay(machine):
+        try:
+            resource = await gateway.resolve(group, kind)
+            await unless_gone(disown(gateway, resource, meta["namespace"], meta["name"], meta["uid"]))
+        except KindNotServed:
+            continue
+        except Forbidden as error:
+            problems.append(f"the garbage collector has to orphan this {kind}: {error}")
+    return problems
+
+
+async def wait_until_gone(
+    gateway: Gateway,
+    resource: Resource,
+    namespace: str | None,
+    machines: Sequence[Object],
+    seconds: float,
+) -> list[Object]:
+    """Wait until the objects are gone, and return those that still exist after this time."""
+    uids = {each["metadata"]["uid"] for each in machines}
+    for waited in itertools.count():
+        found = await gateway.list(resource, namespace)
+        left = [each for each in found.each() if each["metadata"]["uid"] in uids]
+        if not left or waited >= seconds:
+            break
+        await asyncio.sleep(1)
+    return left
+
+
+async def clean_nodes(
+    gateway: Gateway,
+    namespace: str | None,
+    machines: Sequence[Object],
+    deleted: Collection[str],
+    *,
+    dry_run: bool,
+) -> list[Cleanup]:
+    """Change the Nodes as `cleanup_of` says, and return the changes. A failure does not stop the others.
+
+    Raises:
+        ApiError: the Nodes cannot be listed.
+    """
+
+    async def clean(node: Object) -> Cleanup | None:
+        cleanup = cleanup_of(node, namespace, machines, deleted)
+        if not dry_run and cleanup is not None and cleanup.patch is not None:
+            await gateway.merge_patch(NODES, None, cleanup.node, cleanup.patch)
+        return cleanup
+
+    results = []
+    for node in (await gateway.list(NODES)).each():
+        try:
+            results.append(await despite_conflicts(gateway, NODES, node, clean))
+        except NotFound:
+            continue
+        except ApiError as error:
+            results.append(Cleanup(node=node["metadata"]["name"], spared=str(error)))
+    return [each for each in results if each is not None]
