@@ -19,12 +19,13 @@ class _Escaping:
         self._before_write = before_write
         self.stream = stream
         self.layout: Callable[[str], str] = str
+        self.style: Callable[[str], str] = str
 
     def write(self, text: str) -> int:
         shown = self.layout(escape_controls(text))
         if shown:
             self._before_write(self.stream)
-        self.stream.write(shown)
+            self.stream.write(self.style(shown))
         return len(text)
 
     def writelines(self, lines: Iterable[str]) -> None:
@@ -56,6 +57,19 @@ def lay_out(stream: Any, layout: Callable[[str], str]) -> None:
     """Apply `layout` to each text for a stream of `escaped_streams`, until the end of that block."""
     if isinstance(stream, _Escaping):
         stream.layout = layout
+
+
+@contextlib.contextmanager
+def styled(stream: Any, style: Callable[[str], str]) -> Iterator[None]:
+    """During the block, let `style` add colours to each text for a stream of `escaped_streams`."""
+    if not isinstance(stream, _Escaping):
+        yield
+        return
+    stream.style = style
+    try:
+        yield
+    finally:
+        stream.style = str
 
 
 def unescaped(stream: Any) -> TextIO:

@@ -6,6 +6,9 @@ from typing import Any, NamedTuple
 
 import click
 
+from fivespot.cli.terminal import echo_warning
+from fivespot.core.text import warning
+
 
 class Lazy(NamedTuple):
     """A command not imported yet. No attrs class: attrs would take a tenth of the time of `--version`.
@@ -73,7 +76,7 @@ class LazyGroup(click.Group):
         name, command, rest = super().resolve_command(ctx, args)
         if command is not None and not ctx.resilient_parsing:
             for option in _repeated_options(ctx, command, rest):
-                click.echo(f"Warning: {option} takes one value; only the last one applies", err=True)
+                echo_warning(warning(f"{option} takes one value; only the last one applies"))
         return name, command, rest
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:

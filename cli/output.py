@@ -11,9 +11,9 @@ from typing import Any, Final
 import click
 
 from fivespot.adapters.options import F
-from fivespot.cli.terminal import fold_lines
+from fivespot.cli.terminal import echo_warning, fold_lines
 from fivespot.core.instant import format_instant
-from fivespot.core.text import WARNING, one_line, warning
+from fivespot.core.text import WarningText, one_line, warning
 
 _DAYS: Final = ("Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun")
 _CLOCK_OR_DATE: Final = re.compile("[0-9]+[:-][0-9:/-]+")
@@ -51,8 +51,13 @@ def echo_remarks(remarks: Iterable[str] = (), *, warnings: Iterable[str] = ()) -
 
     Those `remarks` that `core.text.warning` has made are warnings, too. A remark may have several lines.
     """
-    for text in sorted([*map(warning, warnings), *remarks], key=lambda it: not it.startswith(WARNING)):
-        click.echo(text, err=True)
+    texts = [*map(warning, warnings), *remarks]
+    for text in texts:
+        if isinstance(text, WarningText):
+            echo_warning(text)
+    for text in texts:
+        if not isinstance(text, WarningText):
+            click.echo(text, err=True)
 
 
 def echo_json(value: Any) -> None:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final, TextIO
 
 import click
 
-from fivespot.adapters.streams import escaped_streams, lay_out, unescaped
+from fivespot.adapters.streams import escaped_streams, lay_out, styled, unescaped
 from fivespot.core.text import WARNING, without_controls
 
 if TYPE_CHECKING:
@@ -42,23 +42,27 @@ def terminal_width(stream: Any) -> int:
 
 
 def fold_lines(stream: Any, output: str = "text") -> None:
-    """On a terminal, end long lines between words from now on, as far as the format `output` allows it.
-
-    On standard error, the first word of a warning gets a colour, unless NO_COLOR is set.
-    """
-    has_colour = stream is sys.stderr and not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
+    """On a terminal, end long lines between words from now on, as far as the format `output` allows it."""
 
     def layout(text: str) -> str:
         from fivespot.core.folding import folded, folded_comments  # noqa: PLC0415 - not for --help
 
         fold = folded_comments if output == "yaml" else folded
         width = terminal_width(stream)
-        text = fold(text, width) if width else text
-        if has_colour and text.startswith(WARNING):
-            return click.style(WARNING, fg="yellow", bold=True) + text.removeprefix(WARNING)
-        return text
+        return fold(text, width) if width else text
 
     lay_out(stream, layout if output in ("text", "table", "yaml") and terminal_width(stream) else str)
+
+
+def echo_warning(text: str) -> None:
+    """Print a warning on standard error. A terminal colours its first word, unless NO_COLOR is set."""
+    has_colour = not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
+
+    def coloured(folded: str) -> str:
+        return click.style(WARNING, fg="yellow", bold=True) + folded[len(WARNING) :]
+
+    with styled(sys.stderr, coloured if has_colour and terminal_width(sys.stderr) else str):
+        click.echo(text, err=True)
 
 
 def folded_text(text: "Text", width: int) -> "Text":

@@ -33,9 +33,15 @@ def one_line(said: str, most: int | None = None) -> str:
     return line if most is None or len(line) <= most else f"{line[: most - 3]}..."
 
 
+class WarningText(str):
+    """A remark that commands print before their advice, and in colour. Its text begins with `WARNING`."""
+
+    __slots__ = ()
+
+
 def warning(text: str) -> str:
-    """Return a remark that commands print before their advice, and mark."""
-    return WARNING + text
+    """Return the text as a `WarningText`."""
+    return WarningText(WARNING + text)
 
 
 def counted(count: int, one: str, many: str | None = None) -> str:

@@ -27,6 +27,7 @@ from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.options.instants import TIME, instant_of, present
 from fivespot.cli.options.objects import MACHINE
 from fivespot.cli.options.selection import machines_argument
+from fivespot.cli.output import echo_remarks
 from fivespot.cli.terminal import progress
 from fivespot.core.api.machine_spec import ScheduleReference
 from fivespot.core.decision.observation import MachineView
@@ -199,7 +200,7 @@ async def replace_override(
     if undo.problem:
         if override is None:
             raise FivespotError(f"nothing was changed: {undo.problem}")
-        click.echo(f"Warning: {undo.problem}", err=True)
+        echo_remarks(warnings=[undo.problem])
     patch, changes = override_patch(machine, override, undo.schedule)
     key = machine.metadata.key
     change = override_change(override)

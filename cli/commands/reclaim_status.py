@@ -63,7 +63,7 @@ def command(
 
     fleet, outages = asyncio.run(read())
     for problem in fleet.problems:
-        click.echo(f"Warning: {problem}", err=True)
+        echo_remarks(warnings=[str(problem)])
     machines = [each.view for each in fleet.machines]
     found = [(out, _state(machine, out)) for machine in machines if (out := reclaimed(machine)) is not None]
     if output == "json":

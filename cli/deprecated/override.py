@@ -10,7 +10,7 @@ import click
 from fivespot.adapters.kube.client.errors import ApiError, NotFound
 from fivespot.adapters.kube.client.fleet import resource_of
 from fivespot.adapters.kube.client.gateway import Gateway
-from fivespot.cli.output import echo_yaml
+from fivespot.cli.output import echo_remarks, echo_yaml
 from fivespot.cli.terminal import fold_lines
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.deprecated.override import KINDS, Undo, plan_undo, schedule_name
@@ -41,7 +41,7 @@ async def delete_schedules(gateway: Gateway, undo: Undo) -> None:
             with contextlib.suppress(NotFound):
                 await gateway.delete(resource_of(kind), meta.namespace, meta.name, meta.uid)
         except ApiError as error:
-            click.echo(f"Warning: {shown} is unused, but was not deleted: {error}", err=True)
+            echo_remarks(warnings=[f"{shown} is unused, but was not deleted: {error}"])
         else:
             # The manifests that were printed for Git had no owner.
             in_git = "" if meta.owners else "; if the override is in Git, revert it there too"

@@ -71,11 +71,10 @@ async def _compute(
     of_found = [*of_choice, *refused, *of_labels, *unread, *found.notes]
     if not nodes:
         return found, [heading, *of_found]
-    schedule, *of_pattern = options.notes
     return found, [
-        heading if found.follows_stored else f"{heading} {schedule}",
+        heading if found.follows_stored else f"{heading} {options.pattern.summary}",
         *drain_notes(new, pods, at_once=waits_for_owner(options.pattern.machine)),
-        *of_pattern,
+        *options.notes,
         *of_found,
         *system_notes(bodies[node.name] for node in nodes),
         *consent_notes(nodes, namespace, lent=lent),

@@ -34,7 +34,7 @@ class InitOptions:
     """What the options ask for, with a sheet or with Nodes.
 
     Attributes:
-        notes: about the pattern. The first one describes its schedule.
+        notes: what the user must know about the pattern.
         stock: None if the schedules are those of `--like`.
         programs: those of `--program`.
         labels: the columns or keys of `--label`.
@@ -56,8 +56,9 @@ def built_in_pattern(
     """Return the default pattern, and what the user must know about it."""
     known = timezone or _local_zone()
     timezone = zones.canonical(known or zones.DEFAULT).replace("Etc/UTC", "UTC")
-    pattern = default_pattern(cluster, timezone)
-    notes = [f"for nights and weekends in {timezone}; see their week with `5spot simulate FILE`"]
+    summary = f"for nights and weekends in {timezone}; see their week with `5spot simulate FILE`"
+    pattern = attrs.evolve(default_pattern(cluster, timezone), summary=summary)
+    notes: list[str] = []
     if not known:
         notes.append(
             warning(f"this computer's time zone is unknown, so the schedule has {timezone}; set --timezone")
@@ -92,7 +93,8 @@ def file_pattern(
     pattern, state = without_state(pattern_in(bodies, fleet, path, for_nodes=for_nodes))
     name = pattern.machine["metadata"]["name"]
     spec = pattern.machine["spec"]
-    notes = [f"like {name}"]
+    pattern = attrs.evolve(pattern, summary=f"like {name}")
+    notes: list[str] = []
     if not pattern.providers:
         notes.append(
             warning(

@@ -65,10 +65,9 @@ def print_rows(
     heading = counted(len(found.machines), "machine")
     with progress(f"writing {heading}"):
         echo_manifests([*found.providers, *found.machines], options.output)
-    schedule, *of_pattern = options.notes
     if not found.follows_stored:
-        heading += f" {schedule}"
-    echo_remarks([heading, *found.notes, *read.notes, *of_pattern, *notes])
+        heading += f" {options.pattern.summary}"
+    echo_remarks([heading, *found.notes, *read.notes, *options.notes, *notes])
 
 
 def _read(options: InitOptions, file: BinaryIO, mapped: Mapping[str, str]) -> tuple[Sheet, list[str]]:

@@ -9,7 +9,7 @@ from typing import Any, Final
 from fivespot.core.agent.config.mistakes import may_be_list
 from fivespot.core.bodies import value_at
 from fivespot.core.errors import shown
-from fivespot.core.text import counted, warning
+from fivespot.core.text import WarningText, counted, warning
 from fivespot.core.tools.inventory.columns import COLUMNS, REQUIRED, program_entries
 from fivespot.core.tools.inventory.labels import is_label, label_cells
 from fivespot.core.tools.inventory.reclaim import agent_note
@@ -77,11 +77,15 @@ def cell_notes(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> list[s
     findings = _renamed(rows), _labels(rows, label_columns), _doubtful(rows, label_columns), _programs(rows)
     for topic, case in chain(*findings):
         cases[topic][case] = None
-    return [
-        f"{topic}: {', '.join(list(found)[:_EXAMPLES])}"
-        + (f" and {counted(len(found) - _EXAMPLES, 'other')}" if len(found) > _EXAMPLES else "")
-        for topic, found in cases.items()
-    ]
+    return [_with_cases(topic, list(found)) for topic, found in cases.items()]
+
+
+def _with_cases(topic: str, cases: Sequence[str]) -> str:
+    """Return the topic with its first cases. It stays a warning if it is one."""
+    note = f"{topic}: {', '.join(cases[:_EXAMPLES])}"
+    if len(cases) > _EXAMPLES:
+        note += f" and {counted(len(cases) - _EXAMPLES, 'other')}"
+    return WarningText(note) if isinstance(topic, WarningText) else note
 
 
 def _renamed(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:

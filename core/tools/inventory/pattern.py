@@ -25,12 +25,14 @@ _STATE: Final = {f"spec.{key}": usual for key, usual in SWITCHES.items()} | {f"{
 class FleetPattern:
     """The manifest of one machine, those of the providers that it depends on, and the others of its file.
 
-    The first provider is the one that the machine names.
+    The first provider is the one that the machine names. `summary` follows the number of machines in the
+    first note of `init`.
     """
 
     machine: Mapping[str, Any]
     providers: tuple[Mapping[str, Any], ...]
     others: tuple[Mapping[str, Any], ...] = ()
+    summary: str = ""
 
     @property
     def is_plain(self) -> bool:

@@ -26,6 +26,7 @@ from fivespot.core.tools.simulation.unknown_answers import (
     unknown_absences,
     unknown_answers,
     warnings_between_edits,
+    warnings_by_provider,
 )
 from fivespot.core.tools.simulation.world import World
 
@@ -105,9 +106,11 @@ def simulate(
         # An edit may refer to another provider.
         machines = tuple(Machine(view=places[it.key].fake.machine) for it in fleet.machines)
         providers = tuple(it.provider for it in world.providers.values())
-        warnings += unknown_answers(Fleet(machines=machines, providers=providers), answered, through=last)
+        edited = Fleet(machines=machines, providers=providers)
+        warnings += unknown_answers(edited, answered, through=last)
+        known = {key for it in (fleet, edited) for key in warnings_by_provider(it, answered, last)}
         versions = {start: fleet.providers, **world.providers_after_edits}
-        warnings += tuple(warnings_between_edits(versions, _followers(fleet, places), answered, warnings))
+        warnings += tuple(warnings_between_edits(versions, _followers(fleet, places), answered, known))
     stories = [
         MachineStory(
             namespace=member.machine.view.metadata.namespace,

@@ -36,15 +36,22 @@ def provider_warnings(
 
     `through` is the last instant that needs an answer. In a fleet without machines, all providers are needed.
     """
+    return iter(warnings_by_provider(fleet, scripted, through).values())
+
+
+def warnings_by_provider(
+    fleet: Fleet, scripted: Collection[ProviderKey], through: datetime
+) -> dict[ProviderKey, str]:
+    """Return the warnings of `provider_warnings` by the key of their provider."""
     counts = Counter(key for machine in fleet.machines if (key := machine.provider_key) is not None)
-    return _warnings(Providers(fleet.providers), counts, scripted, through)
+    return dict(_warnings(Providers(fleet.providers), counts, scripted, through))
 
 
 def warnings_between_edits(
     versions: Mapping[datetime, Sequence[Provider]],
     counts: Counter[ProviderKey],
     scripted: Collection[ProviderKey],
-    known: Collection[str],
+    known: Collection[ProviderKey],
 ) -> Iterator[str]:
     """Yield a warning for each provider whose fault a script causes and ends again.
 
@@ -52,45 +59,46 @@ def warnings_between_edits(
         versions: all providers, at the start and after each edit of a composite.
         counts: how many machines have followed each provider at some time.
         scripted: the providers whose answers the script gives.
-        known: the warnings for the start and the end. Their providers get no second one.
+        known: the providers that have a warning for the start or the end. They get no second one.
     """
-    named = {_subject(text) for text in known}
+    named = set(known)
     for at, providers in versions.items():
-        for text in _warnings(Providers(providers), counts, scripted, at):
-            if _subject(text) not in named:
-                named.add(_subject(text))
+        for key, text in _warnings(Providers(providers), counts, scripted, at):
+            if key not in named:
+                named.add(key)
                 yield f"between two edits of the script, {text}"
-
-
-def _subject(warning: str) -> tuple[str, ...]:
-    """Return the kind and the name with which a warning begins."""
-    return tuple(warning.split()[:2])
 
 
 def _warnings(
     providers: Providers, counts: Counter[ProviderKey], scripted: Collection[ProviderKey], through: datetime
-) -> Iterator[str]:
+) -> Iterator[tuple[ProviderKey, str]]:
     roots = set(counts or providers)
     abstentions = _abstentions(providers)
     for key, composites in sorted(_needed(providers, roots).items()):
         label = f"{key[0]} {key[1]}/{key[2]}"
         if key not in providers:
             yield (
-                f"{label} is missing, so there is no answer{_for(counts[key], composites)}; "
-                "add its manifest, or export all kinds with `kubectl get fivespot -A -o yaml`"
+                key,
+                (
+                    f"{label} is missing, so there is no answer{_for(counts[key], composites)}; "
+                    "add its manifest, or export all kinds with `kubectl get fivespot -A -o yaml`"
+                ),
             )
         elif providers[key].logic is None and key not in scripted:
-            yield f"{label} {_not_computed(providers[key])}"
+            yield key, f"{label} {_not_computed(providers[key])}"
         # Each composite above a fault has that fault, too, so the top one is enough.
         elif key in roots and (fault := nesting_fault(providers, key)):
-            yield f"{label} never has an answer{_for(counts[key], ())}: {fault}"
+            yield key, f"{label} never has an answer{_for(counts[key], ())}: {fault}"
         elif key in abstentions and abstentions[key] <= through:
             dependent = [it for it in composites if not _is_first_of(providers[it])]
             if counts[key] or dependent or not composites:
                 yield (
-                    f"{label} abstains from {format_instant(abstentions[key])}, and then has no answer"
-                    f"{_for(counts[key], dependent)}; use `then: Abstain` only in firstOf, "
-                    "before a schedule that always answers"
+                    key,
+                    (
+                        f"{label} abstains from {format_instant(abstentions[key])}, and then has no answer"
+                        f"{_for(counts[key], dependent)}; use `then: Abstain` only in firstOf, "
+                        "before a schedule that always answers"
+                    ),
                 )
 
 
