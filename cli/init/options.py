@@ -9,6 +9,7 @@ import click
 from click.core import ParameterSource
 
 from fivespot.cli.options.selection import checked_selector
+from fivespot.core.api.cores import REMEDY as CORES_REMEDY
 from fivespot.core.api.cores import cores_in
 from fivespot.core.errors import InvalidSpec
 from fivespot.core.protocol.features import FLAG_TRIGGERS, LOAD
@@ -74,7 +75,7 @@ def away_for(_context: click.Context, _option: click.Parameter, span: timedelta 
 def cores(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
     """Return a number of cores such as `500m`."""
     if text is not None and cores_in(text) is None:
-        raise click.BadParameter(f"{text!r}: write a number of cores above 0, such as 500m, 2 or 1.5")
+        raise click.BadParameter(f"{text!r}: {CORES_REMEDY}")
     return text
 
 

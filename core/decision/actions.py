@@ -4,7 +4,7 @@ Every action is idempotent. If it depends on what was read, it carries a uid or 
 harm if it is performed late, twice, or after a change.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from datetime import datetime
 from typing import Any, Final, TypeAlias
 
@@ -339,6 +339,11 @@ class Group:
     __repr__ = short_repr()
 
 
+def actions_in(groups: Iterable[Group]) -> list[Action]:
+    """Return the actions of all groups, in their order."""
+    return [action for group in groups for action in group.actions]
+
+
 class EventType(TextEnum):
     """The two types of Kubernetes Events."""
 
@@ -389,7 +394,7 @@ class Decision:
     @property
     def only_annotates(self) -> bool:
         """Whether the actions only annotate the Machine. Deprecated: use `intent` to order the writes."""
-        return all(isinstance(action, AnnotateMachine) for group in self.groups for action in group.actions)
+        return all(isinstance(action, AnnotateMachine) for action in actions_in(self.groups))
 
 
 def differing(found: Mapping[str, str], wanted: Mapping[str, str | None]) -> Mapping[str, str | None]:

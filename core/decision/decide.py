@@ -16,7 +16,7 @@ from fivespot.core.api.reasons import (
     PODS_WAIT_FOR_HOST,
 )
 from fivespot.core.arguments import require
-from fivespot.core.decision.actions import UPKEEP, AddFinalizer, Decision, Event, EventType, Group
+from fivespot.core.decision.actions import UPKEEP, AddFinalizer, Decision, Event, EventType, Group, actions_in
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.lending import is_let_go
 from fivespot.core.decision.node.absent_host import with_pods_ended
@@ -178,7 +178,7 @@ def _store_status_first(
     # The report of a late removal must not delay it further.
     if any(event.severity is EventType.WARNING and event.reason != LENT_TOO_LONG for event in events):
         return True
-    lasting = any(not isinstance(action, UPKEEP) for group in plan.groups for action in group.actions)
+    lasting = any(not isinstance(action, UPKEEP) for action in actions_in(plan.groups))
     return lasting and status is not context.status and _is_relied_on(context.status, status)
 
 

@@ -44,6 +44,14 @@ def decided_by_override(status: ScheduledMachineStatus) -> bool:
     return status.decided_by == Decider.OVERRIDE.value
 
 
+def may_lack_record(status: ScheduledMachineStatus) -> bool:
+    """Whether a loan that is found in the cluster would be one by the schedule that status has missed.
+
+    Status records no loan and no removal then. A loan by an override says nothing about the provider.
+    """
+    return not (is_lent(status) or status.shutdown is not None or decided_by_override(status))
+
+
 def is_let_go(machine: MachineView) -> bool:
     """Whether a machine is deleted, and only the finalizers of others keep it. It has no host any more."""
     return machine.metadata.deleting and FINALIZER not in machine.metadata.finalizers

@@ -15,7 +15,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.api.machine_status import Manner, ScheduledMachineStatus
-from fivespot.core.decision.actions import Create, Decision, Role
+from fivespot.core.decision.actions import Create, Decision, Role, actions_in
 from fivespot.core.decision.observation import MachineView, Slot
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.policy import Policy
@@ -229,7 +229,7 @@ def admit(waiting: Iterable[Claim], under_way: Iterable[Claim], caps: Caps) -> t
 
 def begins(stored: ScheduledMachineStatus, decision: Decision) -> Stage | None:
     """Return the stage that a decision would begin; None if it begins none."""
-    actions = (action for group in decision.groups for action in group.actions)
+    actions = actions_in(decision.groups)
     if any(isinstance(action, Create) and action.role is Role.MACHINE for action in actions):
         return Stage.PROVISIONING
     before = stored.shutdown

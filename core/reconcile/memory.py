@@ -9,7 +9,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import ScheduledMachineStatus, SpecCheck
-from fivespot.core.decision.actions import Action, Decision, DeletePod, EvictPod
+from fivespot.core.decision.actions import Action, Decision, DeletePod, EvictPod, actions_in
 from fivespot.core.decision.cluster_api.ownership import is_ours
 from fivespot.core.decision.cluster_api.spec_check import is_news
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
@@ -145,7 +145,7 @@ class Memory:
         """Keep when the host is due back, because the write of the status may fail."""
         self.return_deadline = decision.status.return_deadline
         self.late_at = decision.late_at
-        deleted = [it.uid for group in decision.groups for it in group.actions if _is_short_deletion(it)]
+        deleted = [it.uid for it in actions_in(decision.groups) if _is_short_deletion(it)]
         self.forcing = frozenset(deleted) if deleted else _NO_PODS
 
     def _unseen(self, obs: Observation, recording: Recording) -> Unseen | None:

@@ -6,7 +6,7 @@ from typing import Any, Final
 
 import attrs
 
-from fivespot.core.decision.actions import Decision, DeleteNode, Part
+from fivespot.core.decision.actions import Decision, DeleteNode, Part, actions_in
 from fivespot.core.decision.cluster_api.spec_check import current_check, for_full_check, next_check
 from fivespot.core.decision.decide import decide, node_to_stop
 from fivespot.core.decision.knowledge import Known, Unknown, value_of
@@ -156,7 +156,7 @@ class Reconciler:
 
     async def _perform(self, view: MachineView, decision: Decision, memory: Memory) -> Outcome:
         outcome = await self.performer.perform(view, decision.groups)
-        if any(isinstance(action, DeleteNode) for group in decision.groups for action in group.actions):
+        if any(isinstance(action, DeleteNode) for action in actions_in(decision.groups)):
             # End the stream of its pods before that opens a connection: the next reconcile is not urgent.
             self.observer.follow(view, memory)
         return outcome

@@ -15,7 +15,7 @@ from fivespot.core.api.duration import Duration
 from fivespot.core.api.machine_spec import Rejoin
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
 from fivespot.core.arguments import require, require_flag
-from fivespot.core.decision.actions import ChangeNode, Create, Decision
+from fivespot.core.decision.actions import ChangeNode, Create, Decision, actions_in
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.notice import Notice, notice_of
@@ -234,7 +234,7 @@ def _adopted(obs: Observation) -> Observation:
 
 def _waiting(decision: Decision) -> str:
     """Return what the controller does next. The actions that begin a loan set no message."""
-    actions = [action for group in decision.groups for action in group.actions]
+    actions = actions_in(decision.groups)
     for action in actions:
         if isinstance(action, ChangeNode) and action.step is NodeStep.LEND:
             return opening(action.node)

@@ -49,14 +49,14 @@ def command(options: Options) -> None:
     """
     with suppress(OSError):
         options = as_installed(options, installed_unit("/"))
+    node = _read_node(options)
     config: AgentConfig | FivespotError
     try:
-        config = _config(options)
+        config = _config(options, node)
     except FivespotError as error:
         config = error
     # The test of the configuration reports its problem. The others go on with the defaults.
     usable = config if isinstance(config, AgentConfig) else AgentConfig()
-    node = _read_node(options)
     matches: dict[int, str] = {}
     tests = (
         ("configuration", _configuration(options, config)),
@@ -98,10 +98,10 @@ def as_installed(options: Options, unit: str) -> Options:
     )
 
 
-def _config(options: Options) -> AgentConfig:
+def _config(options: Options, node: NodeState | None) -> AgentConfig:
     if not options.from_node:
         return load_armed(options.config)
-    if (node := _read_node(options)) is None:
+    if node is None:
         raise FivespotError(f"the list of {SOURCE} is on its Node, which cannot be read")
     return parse_listed(node.config)
 

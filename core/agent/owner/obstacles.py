@@ -9,7 +9,7 @@ import attrs
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.presence import needed_absence
 from fivespot.core.agent.owner.sessions import Session, sign_at
-from fivespot.core.agent.owner.sleep import Sleep, lock_end
+from fivespot.core.agent.owner.sleep import NEEDED_BECAUSE, Sleep, lock_end
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, WAKE_UP
 from fivespot.core.protocol.request import RequestCause
 from fivespot.core.text import counted
@@ -192,8 +192,7 @@ def _of_sleep(desk: Desk) -> Iterator[str]:
                 node, times.suspend, 0 if greeter or not desk.on_unlock else times.lock
             )
     if desk.needed is not None and (node.wants_timer or lock_end(node)):
-        why = "its lid is closed" if desk.needed is Sleep.LID_CLOSED else "it runs on battery"
-        yield f"the host is not kept awake now, because {why}"
+        yield f"the host is not kept awake now, because {NEEDED_BECAUSE[desk.needed]}"
     if desk.autosuspend_ignores_lock and (node.wants_timer or node.awake_until is not None):
         yield (
             "autosuspend ignores the agent's sleep lock, and suspends this host under its pods; add to "

@@ -202,7 +202,7 @@ def _make_up(state: AgentState, power: PowerRead, clocks: Clocks) -> StepResult:
         return StepResult(state)
     if awaits_next_start(state.node, clocks.now):
         return StepResult(state)
-    why = "its lid is closed" if power.lid.wants_sleep else "it runs on battery"
+    why = sleep.NEEDED_BECAUSE[Sleep.LID_CLOSED if power.lid.wants_sleep else Sleep.ON_BATTERY]
     if power.problem:
         return StepResult(state, (_stays_awake(why, power.problem),))
     if sleep.has_to_suspend(power.lid, power.sessions):

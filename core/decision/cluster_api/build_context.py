@@ -10,7 +10,7 @@ from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.nodes import joined_node, our_node
 from fivespot.core.decision.cluster_api.spec_check import current_check, next_check
 from fivespot.core.decision.knowledge import Absent, Known, T, Unknown, value_of
-from fivespot.core.decision.lending import decided_by_override, is_lent
+from fivespot.core.decision.lending import may_lack_record
 from fivespot.core.decision.messages import PAUSED_ITSELF
 from fivespot.core.decision.observation import (
     CapiMachineView,
@@ -114,7 +114,7 @@ def _begun(
 
     Objects that an override created do not count: they say nothing about the provider.
     """
-    if is_lent(status) or status.shutdown is not None or decided_by_override(status):
+    if not may_lack_record(status):
         return False
     if capi is not None:
         return not capi.metadata.deleting

@@ -5,7 +5,7 @@ from typing import Final
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
-from fivespot.core.decision.actions import Delete
+from fivespot.core.decision.actions import Delete, actions_in
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.leftovers.orphaned_node import is_left_behind
@@ -24,7 +24,7 @@ def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
     """Return the condition, from the deletion of a Machine with an unreachable Node until a Node is Ready."""
     node = context.joined
     capi = value_of(context.capi)
-    deletes = any(isinstance(action, Delete) for group in plan.groups for action in group.actions)
+    deletes = any(isinstance(action, Delete) for action in actions_in(plan.groups))
     if node is not None and capi is not None:
         if not node.reachable and (deletes or _was_just_deleted(context, capi.metadata.deleting_since)):
             return _missed(context, node.name)

@@ -2,7 +2,7 @@
 
 import attrs
 
-from fivespot.core.decision.actions import Cordon, Decision, DeleteNode, Part
+from fivespot.core.decision.actions import Cordon, Decision, DeleteNode, Part, actions_in
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.common import with_unmounts_limited
 from fivespot.core.decision.cluster_api.down.finalize import machine_stays
@@ -41,7 +41,7 @@ def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
         node = context.joined if context.paused_by is not None and context.running is None else None
     if node is None or node.unschedulable or plan.confirm or not (withdrawal := withdraw_hours(node)):
         return plan
-    if any(isinstance(action, Cordon | DeleteNode) for group in plan.groups for action in group.actions):
+    if any(isinstance(action, Cordon | DeleteNode) for action in actions_in(plan.groups)):
         return plan
     if orphaned and not orphaned_node.is_left_behind(context, node):
         return plan

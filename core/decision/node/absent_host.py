@@ -9,7 +9,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.decision.actions import DeletePod, EvictPod, PodEndCause
+from fivespot.core.decision.actions import DeletePod, EvictPod, PodEndCause, actions_in
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.agent_features import announces_stop
 from fivespot.core.decision.node.disruption import explained
@@ -37,7 +37,7 @@ def with_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
     if node is None or not is_absent(node) or context.paused_by is not None:
         return plan
     cause, times = _deletion_times(context, node)
-    deleted = {it.uid for group in plan.groups for it in group.actions if isinstance(it, DeletePod)}
+    deleted = {it.uid for it in actions_in(plan.groups) if isinstance(it, DeletePod)}
     due = [pod for pod, at in times if at <= context.now and pod.uid not in deleted]
     uids = {pod.uid for pod in due}
     groups = [

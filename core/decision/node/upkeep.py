@@ -18,7 +18,16 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_spec import NodeTaint, TaintEffect
 from fivespot.core.api.machine_status import Taint
-from fivespot.core.decision.actions import Action, ChangeNode, Cordon, Delete, Role, SetLabels, SetTaints
+from fivespot.core.decision.actions import (
+    Action,
+    ChangeNode,
+    Cordon,
+    Delete,
+    Role,
+    SetLabels,
+    SetTaints,
+    actions_in,
+)
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node import messages
@@ -42,7 +51,7 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     """Extend a plan by the differences between the wanted and the observed Node, and by their report."""
     if (node := context.joined) is None:
         return plan if plan.closes else attrs.evolve(plan, taints=_taints_without_node(context))
-    steps = [action for group in plan.groups for action in group.actions]
+    steps = actions_in(plan.groups)
     if any(map(_ends_loan, steps)):
         return plan
     awake, wakes = awake_upkeep(context)

@@ -3,7 +3,7 @@
 from datetime import datetime
 
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
-from fivespot.core.decision.lending import decided_by_override, is_lent, owner_waits
+from fivespot.core.decision.lending import is_lent, may_lack_record, owner_waits
 from fivespot.core.decision.messages import PAUSED_ITSELF
 from fivespot.core.decision.node.absent_host import is_absent
 from fivespot.core.decision.node.memory import asks_to_end_pods
@@ -62,7 +62,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     # Without any answer of the provider, a Node stays open only if we have opened it.
     untainted = node is not None and not has_taint(node)
     opened = untainted and node is not None and keys.LENT_SINCE.on(node) is not None
-    begun = opened and not (is_lent(status) or status.shutdown is not None or decided_by_override(status))
+    begun = opened and may_lack_record(status)
     lent = opened or (is_lent(status) and since is not None and (node is None or untainted))
     host = owner_facts(obs, node, since, now, policy)
     verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=lent, host=host)

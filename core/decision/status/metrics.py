@@ -10,7 +10,7 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus, reason_of
-from fivespot.core.decision.actions import ChangeNode, Decision, Delete, DeleteNode, Event, Role
+from fivespot.core.decision.actions import ChangeNode, Decision, Delete, DeleteNode, Event, Role, actions_in
 from fivespot.core.decision.reclaim.request import in_progress
 from fivespot.core.protocol.keys import NodeStep
 
@@ -77,7 +77,7 @@ class ReclaimTimes:
 def reclaim_times(decision: Decision, now: datetime) -> ReclaimTimes | None:
     """Return the times of a reclaim whose loan a decision has ended by `now`; else None."""
     record = decision.status.reclaim
-    actions = [action for group in decision.groups for action in group.actions]
+    actions = actions_in(decision.groups)
     deletes = any(isinstance(action, Delete) and action.role is Role.MACHINE for action in actions)
     returns = any(isinstance(action, ChangeNode) and action.step is NodeStep.RETURN for action in actions)
     if not (deletes or returns) or record is None or not in_progress(record) or record.observed_at is None:

@@ -6,7 +6,7 @@ A host that missed its reset registers a Node at each boot. So the rule holds in
 import attrs
 
 from fivespot.core.api.machine_status import Manner
-from fivespot.core.decision.actions import Cordon, DeleteNode, Part, Role
+from fivespot.core.decision.actions import Cordon, DeleteNode, Part, Role, actions_in
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.provider_errors import failure_of
 from fivespot.core.decision.knowledge import Absent, Unknown, value_of
@@ -19,7 +19,7 @@ def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan by the cordons that it lacks."""
     if not context.obs.unclaimed_nodes or context.paused_by is not None or Role.MACHINE in context.foreign:
         return plan
-    actions = (action for group in plan.groups for action in group.actions)
+    actions = actions_in(plan.groups)
     handled = {action.node for action in actions if isinstance(action, Cordon | DeleteNode)}
     cordons = [
         Cordon(node=node.name, resource_version=node.resource_version, mark=context.mark)
