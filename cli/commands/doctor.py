@@ -70,16 +70,18 @@ def command(
     async def walk() -> None:
         from fivespot.adapters.clock import SystemClock  # noqa: PLC0415 - not for --help
         from fivespot.adapters.kube.doctor.examination import Examination  # noqa: PLC0415
+        from fivespot.adapters.kube.doctor.installation import InstallationCheck  # noqa: PLC0415
 
         async with await cluster.connect() as gateway:
-            examination = Examination(
+            installation = InstallationCheck(
                 gateway=gateway,
                 clock=SystemClock(),
                 namespace=lease_namespace,
                 lease=lease_name or LEADER_LEASE,
                 impersonating=cluster.acting_as is not None,
-                allow_local=allow_local_child,
-                allowed=allowed,
+            )
+            examination = Examination(
+                installation=installation, allow_local=allow_local_child, allowed=allowed
             )
             if print_roles:
                 roles.extend(await examination.roles())

@@ -56,15 +56,19 @@ def selection_options(
             selection = Selection(
                 names=names, namespace=namespace, all_namespaces=all_namespaces, selector=joined
             )
-            scope = selection.scope()
-            for key in selection.full_names():
-                if scope and not key.startswith(f"{scope}/"):
-                    raise click.UsageError(f"{key} is not in namespace {scope}; leave out -n")
+            _require_names_in_scope(selection)
             return command(*args, selection=selection, **others)
 
         return with_options(gathered, namespace, everywhere, *([selector] if labels else []))
 
     return decorate
+
+
+def _require_names_in_scope(selection: Selection) -> None:
+    scope = selection.scope()
+    for key in selection.full_names():
+        if scope and not key.startswith(f"{scope}/"):
+            raise click.UsageError(f"{key} is not in namespace {scope}; leave out -n")
 
 
 def require_one_scope(selection: Selection) -> None:

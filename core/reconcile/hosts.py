@@ -92,7 +92,6 @@ class Sharing(Generic[T]):
             yield from (other for other in self._keys[thing] if other != key)
 
 
-@attrs.define(eq=False, repr=False)
 class Hosts:
     """The hosts of all machines. No method awaits, so two workers cannot both get a host.
 
@@ -103,15 +102,22 @@ class Hosts:
         installed: returns the host in a machine's infrastructure object; empty without one.
     """
 
-    _views: Mapping[str, MachineView]
-    _exists: Callable[[MachineView], bool]
-    _enqueue: Callable[[Iterable[str]], None]
-    _installed: Callable[[MachineView], str] = lambda _: ""
-    _sharing: Sharing[tuple[str, str]] = attrs.field(init=False, factory=Sharing)
-    _killed: Sharing[tuple[str, str]] = attrs.field(init=False, factory=Sharing)
-    _creating: set[str] = attrs.field(init=False, factory=set)
-    # For each machine that has a host: the machines that wait for it, and the message that each got.
-    _waiting: dict[str, dict[str, str]] = attrs.field(init=False, factory=dict)
+    def __init__(
+        self,
+        views: Mapping[str, MachineView],
+        exists: Callable[[MachineView], bool],
+        enqueue: Callable[[Iterable[str]], None],
+        installed: Callable[[MachineView], str] = lambda _: "",
+    ) -> None:
+        self._views = views
+        self._exists = exists
+        self._enqueue = enqueue
+        self._installed = installed
+        self._sharing: Sharing[tuple[str, str]] = Sharing()
+        self._killed: Sharing[tuple[str, str]] = Sharing()
+        self._creating: set[str] = set()
+        # For each machine that has a host: the machines that wait for it, and the message that each got.
+        self._waiting: dict[str, dict[str, str]] = {}
 
     def changed(self, key: str) -> None:
         """Index a machine that was added, changed or deleted."""

@@ -63,16 +63,23 @@ class Section:
 
 
 @attrs.frozen(kw_only=True)
-class Examination(InstallationCheck):
+class Examination:
     """One run of the checks, on an installation and all that it manages.
 
     Attributes:
+        installation: the checks of the controller itself, and the connection to its cluster.
         allow_local: accept child clusters on loopback and link-local addresses.
         allowed: the API groups of the objects that machines may embed.
     """
 
+    installation: InstallationCheck
     allow_local: bool = False
     allowed: AllowedGroups = DEFAULT_GROUPS
+
+    @property
+    def gateway(self) -> Gateway:
+        """The connection to the management cluster."""
+        return self.installation.gateway
 
     async def sections(self) -> AsyncIterator[Section]:
         """Return each section as soon as it is done. An unreachable server gives only the first."""
@@ -81,7 +88,7 @@ class Examination(InstallationCheck):
             yield Section(title="management cluster", findings=(reached,))
             return
         in_sandbox = await sandbox_time(self.gateway)
-        now = in_sandbox or self.clock.now()
+        now = in_sandbox or self.installation.clock.now()
         machines, problems = await self._machines()
         in_service = [machine for machine in machines if not is_switched_off(machine)]
         schedules = [machine.intent.schedule for machine in in_service]
@@ -90,7 +97,7 @@ class Examination(InstallationCheck):
             await examine_kind(self.gateway, kind, needed=kind.name in needed) for kind in kinds(self.allowed)
         ]
         here = [machine for machine in machines if machine.intent.in_own_cluster]
-        running = Running([_SANDBOX]) if in_sandbox else await self.running(here)
+        running = Running([_SANDBOX]) if in_sandbox else await self.installation.running(here)
         yield Section(title="management cluster", findings=(reached, *known, *running.findings))
         findings = [*problems, *checks.specs(machines)]
         if not findings:
@@ -106,7 +113,11 @@ class Examination(InstallationCheck):
         yield Section(title="machines", findings=tuple(shortened(findings)))
         of_capi = [machine for machine in machines if not machine.intent.node_name]
         needs_capi = bool(of_capi) or not machines
-        other = None if running.account is None or self.impersonating else (self.namespace, running.account)
+        other = (
+            None
+            if running.account is None or self.installation.impersonating
+            else (self.installation.namespace, running.account)
+        )
         capi, made_of = (
             await self._cluster_api(of_capi, now, other) if needs_capi else ([_NO_CLUSTER_API], set())
         )
@@ -138,17 +149,23 @@ class Examination(InstallationCheck):
         machines = (await self._all(machines_stream(self.allowed))).values()
         keys = [child_key(known.value) for known in machines if isinstance(known, Present)]
         try:
-            name = controller_account(await self.deployments())
+            name = controller_account(await self.installation.deployments())
         except Forbidden:
             name = None
-        account = {"kind": "ServiceAccount", "name": name or CONTROLLER_ACCOUNT, "namespace": self.namespace}
+        account = {
+            "kind": "ServiceAccount",
+            "name": name or CONTROLLER_ACCOUNT,
+            "namespace": self.installation.namespace,
+        }
         return kubeconfig_roles([(key.namespace, key.secret) for key in keys if key.secret], account)
 
     # The machines
 
     async def _outages(self, machines: list[MachineView]) -> list[CheckResult]:
         """Return the stopped providers and the owners who wait. Other sections name what cannot be read."""
-        found = await read_outages(self.gateway, machines, self.namespace, self.lease)
+        found = await read_outages(
+            self.gateway, machines, self.installation.namespace, self.installation.lease
+        )
         found = await with_waiting_owners(self.gateway, machines, found, allow_local=self.allow_local)
         return [*found.no_provider, *(each.finding for each in found.waiting)]
 
@@ -219,7 +236,10 @@ class Examination(InstallationCheck):
         kinds = {(resource.group, resource.plural) for resource in made_of}
         kinds |= {(kind.group, kind.plural) for kind in KINDS if kind.group == PROVIDER_GROUP}
         secrets = {(key.namespace, key.secret) for key in map(child_key, machines) if key.secret}
-        rights = (*controller(self.allowed, self.namespace, self.lease), *KUBECONFIGS)
+        rights = (
+            *controller(self.allowed, self.installation.namespace, self.installation.lease),
+            *KUBECONFIGS,
+        )
         plain = bool(machines) and all(machine.intent.node_name for machine in machines)
         wanted = [each for each in in_use(rights, kinds, secrets) if not (plain and each.group == CAPI_GROUP)]
         findings = await permissions(self.gateway, wanted, "permissions", account)
@@ -239,13 +259,13 @@ class Examination(InstallationCheck):
                 self.gateway,
                 admission.IN_CHILD,
                 admission.SUBJECT,
-                as_controller=await self.is_controller(),
+                as_controller=await self.installation.is_controller(),
                 # The policy comes with the manifests of the agent.
                 optional=running.outside and await lacks_agent_pods(self.gateway),
             )
         found += await users_of_nodes(self.gateway, machines)
         if not running.outside:
-            found += await own_pods(self.gateway, self.namespace, movable=running.movable)
+            found += await own_pods(self.gateway, self.installation.namespace, movable=running.movable)
         return found
 
     # Schedules
