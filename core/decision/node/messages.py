@@ -87,9 +87,8 @@ def host_stops(node: str) -> str:
 
 def agent_not_seen(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
     return (
-        f"no node agent has reported from Node {node}, so {_without_agent(spec, lent=lent)}: "
-        "it is not installed, does not reach its Node, or is too old to report; on the host, run: "
-        f"sudo {AGENT_PROGRAM} check, or install it as in docs/agent.md; {_pods_of(spec)}"
+        f"no node agent has reported from Node {node}, so {_without_agent(spec, lent=lent)}; "
+        f"on the host, run: sudo {AGENT_PROGRAM} check, or install or upgrade the agent as in docs/agent.md"
     )
 
 
