@@ -32,17 +32,17 @@ test: $(VENV)/.installed ## lint, and the tests that need no real server, in the
 test-fast: $(VENV)/.installed ## these tests without lint; tests/support/sizes.py has the sizes
 	$(PYTEST) $(FAST)
 
-crds: $(VENV)/.installed ## fail if the CRDs of providers are missing
+crds: $(VENV)/.installed ## fail if the CRDs of providers are missing; test-slow only skips their tests
 	@$(BIN)/python -m tests.support.provider_crds
 
-programs: crds tools ## build what the slow tests run: Kubernetes, Cluster API, containerd, the image; cached
+programs: $(VENV)/.installed tools ## build what the slow tests run: Kubernetes, Cluster API, containerd, the image; cached
 	$(BIN)/python -m tests.support.gobuild
 
 test-slow: programs ## what takes a real Kubernetes, Cluster API, node or Prometheus, as far as CI runs it
 	FIVESPOT_SIZE=full $(LIVE) -n $(LIVE_WORKERS) --timeout 1200 -m "slow and not release"
 
 test-release: export FIVESPOT_REQUIRE_LIVE := 1
-test-release: programs ## what is too long or heavy for CI; a release requires it
+test-release: crds programs ## what is too long or heavy for CI; a release requires it
 	@$(MAKE) --no-print-directory --jobs 2 --keep-going --output-sync=target test-heavy test-newest
 
 test-heavy: programs /usr/bin/prometheus-alertmanager /usr/bin/qemu-system-x86_64 ## the cases that CI leaves out, and the long tests at their whole length

@@ -2,6 +2,7 @@
 name: build
 on:
   pull_request:
+  workflow_dispatch: # to try the job `packaging` before a tag
   push:
     branches: [main]
     tags: ["v*"]
@@ -19,7 +20,7 @@ jobs:
     - run: make test
 
   packaging:
-    if: github.ref_type == 'tag'
+    if: github.ref_type == 'tag' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
@@ -29,9 +30,10 @@ jobs:
     - name: Install micromamba with the runner's conda
       run: |
         "$CONDA/bin/conda" create --yes --prefix /tmp/mamba --override-channels --channel conda-forge micromamba=2.9
-    # The tests build the agent on Debian 12, and start systemd as root.
+    # The tests build the agent on Debian 12, and start systemd as root. In a cgroup namespace of its own, the
+    # container's top group would have processes, and so could not pass on the memory controller.
     - run: >-
-        docker run --rm --init --privileged --volume "$PWD:/source" --volume /tmp/mamba:/tmp/mamba
+        docker run --rm --init --privileged --cgroupns=host --volume "$PWD:/source" --volume /tmp/mamba:/tmp/mamba
         python:3.11-bookworm sh -c 'PATH="$PATH:/tmp/mamba/bin" /source/.ci/run test-packaging'
 
   # This job has the signing key, so it uses no action: the owner of an action can move its tag.

@@ -65,4 +65,4 @@ def install(plane: ControlPlane, *providers: str) -> None:
 
 if __name__ == "__main__":
     if problem := _missing():
-        sys.exit(f"The slow tests need the CRDs of providers: {problem}. `make test` needs none.")
+        sys.exit(f"This tier needs the CRDs of providers: {problem}. `make test-slow` runs without them.")
