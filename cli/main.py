@@ -31,7 +31,7 @@ JOBS = {
     ),
     "Write manifests": _table(
         init="Print manifests for a spreadsheet of hosts, or for Nodes.",
-        calendar="Print an exchange's calendar as a schedule.",
+        calendar="Print a schedule from a timetable, or an exchange's calendar.",
         migrate="Convert manifests of finos/5-spot v1alpha1.",
     ),
     "Check them before you apply them": _table(
@@ -54,7 +54,7 @@ JOBS = {
         systemd="Print the files for a controller on a server.",
         controller="Run the machine controller.",
         provider="Run the controllers of the schedule kinds.",
-        uninstall="Delete all ScheduledMachines, and keep the machines.",
+        uninstall="Delete all ScheduledMachines, and keep their Nodes.",
     ),
 }
 """To add a command, add a line here and a module to `fivespot.cli.commands`."""
