@@ -19,7 +19,7 @@ def wrong_type(name: str, value: object, wanted: str) -> TypeError:
 
 
 def require(name: str, value: object, kinds: Kinds, wanted: str) -> None:
-    """Raise TypeError unless the argument is of one of the kinds."""
+    """Raise TypeError unless `value` is an instance of `kinds`. `wanted` describes them for the message."""
     if not isinstance(value, kinds):
         raise wrong_type(name, value, wanted)
 
@@ -31,14 +31,17 @@ def require_flag(name: str, value: object) -> None:
 
 
 def require_spans(value: Any) -> None:
-    """Raise TypeError unless each field of an attrs instance that is declared as a timedelta has one."""
+    """Raise TypeError if a timedelta field of an attrs instance has a value of another type."""
     for field in attrs.fields(type(value)):
         if field.type is timedelta or timedelta in get_args(field.type):
             require(field.alias, getattr(value, field.name), field.type, "a timedelta")
 
 
 def one_or_many(name: str, value: Any, kinds: Kinds, wanted: str) -> Iterator[Any]:
-    """Yield the argument if it is of one of the kinds, else its items. Raise TypeError for all others."""
+    """Yield `value` if it is an instance of `kinds`, else each item of the iterable `value`.
+
+    Raise TypeError if `value` or one of its items has another type.
+    """
     if isinstance(value, kinds):
         yield value
         return

@@ -1,11 +1,11 @@
-"""Parts of a Kubernetes object that is not decoded."""
+"""Read fields of a Kubernetes object that is still a plain JSON mapping."""
 
 from collections.abc import Mapping
 from typing import Any
 
 
 def value_at(body: Any, *keys: str) -> Any:
-    """Return the value below these keys; None if it is missing."""
+    """Return the nested value `body[key1][key2]...`; None if a key is missing."""
     for key in keys:
         body = body.get(key) if isinstance(body, Mapping) else None
     return body

@@ -14,12 +14,14 @@ class Distribution(NamedTuple):
     """One distribution.
 
     Attributes:
-        kubelet_kubeconfig: exists on a host from its join until its reset.
+        kubelet_kubeconfig: the path of the kubelet's kubeconfig. It exists from a host's join until its
+            reset.
         service: the systemd unit that runs the kubelet of a worker; empty without systemd.
-        admin_kubeconfig: on a host of the control plane; empty if it has none.
+        admin_kubeconfig: the path of the administrator's kubeconfig on a host of the control plane; empty if
+            the distribution has none.
         process: the name, as in /proc/PID/comm, of the process that is or contains the kubelet of a worker.
         control_plane_labels: each one marks a Node of the control plane, whatever its value.
-        api_port: of the API server itself, which is the port that a NetworkPolicy sees.
+        api_port: the port of the API server itself, which is the port that a NetworkPolicy sees.
     """
 
     name: str

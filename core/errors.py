@@ -16,7 +16,7 @@ _SHOWN = 120
 _FIELD = 500
 """Characters of a field path in a message; a key may be as long as the file."""
 _LARGE = 100_000
-"""Nested values up to which a container is shown by its repr."""
+"""A container with more nested values than this is not shown by its repr."""
 
 
 def shown(value: object) -> str:
@@ -46,7 +46,10 @@ def is_large(value: object) -> bool:
 
 
 def plain(value: object) -> str | int | float | bool | None:
-    """Return a refused value for JSON. Long texts, large integers, NaN and containers become a short text."""
+    """Return a refused value as a JSON scalar.
+
+    Long texts, large integers, NaN and containers become a short text.
+    """
     if value is None or isinstance(value, bool):
         return value
     if isinstance(value, int):
@@ -71,7 +74,7 @@ class Outdated(RequestFailed):
 
 
 class InvalidSpec(FivespotError):  # noqa: N818 - the design's public name; it states a fact about the spec
-    """The whole document, or a whole part of it, is refused.
+    """A value in a document is invalid, so the whole document, or a whole part of it, is refused.
 
     Attributes:
         field: path of the field inside the refused mapping, such as `windows[0].start`; empty for the whole.
@@ -100,4 +103,7 @@ class InvalidSpec(FivespotError):  # noqa: N818 - the design's public name; it s
 
 
 class InvalidType(InvalidSpec, TypeError):  # noqa: N818 - as InvalidSpec
-    """An argument has the wrong type, and programs of earlier releases catch InvalidSpec for it."""
+    """An argument has the wrong type.
+
+    It is also an InvalidSpec, because programs written for earlier releases catch that class.
+    """

@@ -1,4 +1,4 @@
-"""Fold a line for a terminal, which would otherwise end its rows in the middle of words."""
+"""Wrap long lines at word boundaries. A terminal would break them in the middle of words."""
 
 import re
 from collections.abc import Iterator
@@ -27,9 +27,10 @@ class FoldedRow(NamedTuple):
 
 
 def rows_of(line: str, width: int) -> list[FoldedRow]:
-    """Return rows of at most `width` characters. Only a word that no row can hold makes a longer one.
+    """Split a line into rows of at most `width` characters. A longer word gets a longer row.
 
-    A command stays in one row if it can. Otherwise its rows end with a backslash, so that a shell joins them.
+    A shell command stays in one row if it fits. Otherwise its rows end with a backslash, so that a shell
+    joins them.
     """
     if len(line.rstrip()) <= width:
         return [FoldedRow("", 0, len(line))]
@@ -54,7 +55,7 @@ def rows_of(line: str, width: int) -> list[FoldedRow]:
 
 
 def folded(text: str, width: int) -> str:
-    """Return a text with each of its lines folded."""
+    """Return the text with each line wrapped to `width` characters."""
     return "\n".join(
         f"{row.before}{line[row.start : row.end]}{row.after}"
         for line in text.split("\n")
@@ -63,7 +64,7 @@ def folded(text: str, width: int) -> str:
 
 
 def folded_comments(text: str, width: int) -> str:
-    """Return YAML in which only the comment lines are folded."""
+    """Return YAML with its comment lines wrapped to `width` characters. Other lines are unchanged."""
     return "\n".join(
         "\n".join(f"# {row}" for row in folded(line[2:], width - 2).split("\n")) if line[:2] == "# " else line
         for line in text.split("\n")
@@ -71,7 +72,11 @@ def folded_comments(text: str, width: int) -> str:
 
 
 def _words(line: str, room: int) -> Iterator[tuple[int, int, bool]]:
-    """Yield start and end of each part that stays together, and whether a command goes on after it."""
+    """Yield `(start, end, continues)` for each part of the line that must not be split.
+
+    A part is a word, or a whole shell command that fits into `room` characters. `continues` is true if the
+    next part belongs to the same command.
+    """
     at = 0
     for found in _COMMAND.finditer(line):
         start, end = found.span("command")

@@ -57,7 +57,10 @@ def from_seconds(value: int) -> datetime:
 
 
 def later(at: datetime, span: timedelta) -> datetime:
-    """Return `at` plus `span`, within the years 1 to 9999. Other programs may write their very ends."""
+    """Return `at` plus `span`, clamped to the years 1 to 9999.
+
+    Other programs may write times at the limits of that range, where the sum would overflow.
+    """
     try:
         return at + span
     except OverflowError:
@@ -97,7 +100,10 @@ def parse_instant(text: str) -> datetime:
 
 
 STEERING: Final = timedelta(seconds=1)
-"""A time server that only steers the clock needs half an hour for this much."""
+"""A smaller shift of the wall clock counts as slewing by a time server, and not as setting the clock.
+
+Slewing by this much takes half an hour.
+"""
 
 
 def instant_or_none(value: object) -> datetime | None:

@@ -57,17 +57,17 @@ class Observer(Protocol):
     """Reads the management and the child cluster. A part that cannot be read is Unknown; nothing raises."""
 
     def follow(self, machine: MachineView, memory: Memory) -> bool:
-        """Watch what the machine needs now. Return whether a first answer is still missing."""
+        """Start the watches that the machine needs now. Return whether one of them has not synced yet."""
 
     def observe(self, machine: MachineView, memory: Memory) -> Observation:
-        """Return what the caches have, without a request."""
+        """Return an observation of the machine from the caches, without an API request."""
 
     async def confirm(self, obs: Observation, parts: Sequence[Part]) -> Observation:
         """Return the observation with these parts read live."""
 
 
 class Performer(Protocol):
-    """Changes the clusters. The next observation shows each change."""
+    """Performs actions on the clusters. The next observation shows each change."""
 
     async def perform(self, machine: MachineView, groups: tuple[Group, ...]) -> Outcome:
         """Perform the groups in order, until a required one fails."""
@@ -77,27 +77,36 @@ class StatusWriter(Protocol):
     """Stores the status of a decision, and then publishes its Events."""
 
     def next_report(self, view: MachineView, now: float) -> float:
-        """Return the earliest monotonic time for a mere report: later if another program replaces each."""
+        """Return the earliest monotonic time to write a status that no action depends on.
+
+        The time is later than `now` if another program keeps overwriting our status.
+        """
 
     async def write(self, view: MachineView, decision: Decision, memory: Memory) -> bool:
-        """Return whether the status is stored; False if the machine has changed or is gone. Else raise."""
+        """Write the decision's status, and return whether it is stored.
+
+        Return False if the machine has changed or is gone. Any other failure raises an error.
+        """
 
 
 class SlotAllocator(Protocol):
     """Limits how many machines join or drain at once. `SlotTable` documents the methods."""
 
     def ask(self, stage: Stage, machine: MachineView, *, failed: bool = False) -> Slot | None:
-        """Return whether a machine may begin. None: the answer comes later, and enqueues the machine."""
+        """Request a slot for the machine to join or to drain, and return whether it has one.
+
+        None means that this is not decided yet. The allocator enqueues the machine when it is.
+        """
 
     def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
-        """Record that a machine begins nothing."""
+        """Record that a machine needs no new slot, because it begins neither a join nor a drain."""
 
     def refused(self, key: str) -> None:
         """Free the slot of a machine that the API server refuses to create."""
 
 
 class ReconcileMetrics(Protocol):
-    """Counts what a reconcile sees, and no status shows."""
+    """Records the metrics of a reconcile that cannot be derived from status."""
 
     def resolved(self, machine: MachineView, answer: SpotScheduleStatus | None) -> None:
         """Count a read of a provider's answer."""
@@ -113,8 +122,8 @@ class ExecSource(Protocol):
     """Tells the agent which programs start.
 
     Attributes:
-        announces: whether each pid comes from an event of the kernel. If so, the process has run the program
-            of its name, even if it has ended since.
+        announces: whether each pid comes from an event of the kernel. If so, the process did execute the
+            program that its name shows, even if it has exited since.
     """
 
     announces: bool
@@ -131,10 +140,12 @@ class ExecSource(Protocol):
 
 
 class ReclaimRequester(Protocol):
-    """Reads the Node of the agent's host, and requests the machine there. A failure raises a FivespotError.
+    """The agent's client for its Node: reads it, and writes requests and heartbeats on it.
+
+    A failure raises a FivespotError.
 
     Attributes:
-        name: of the Node.
+        name: the name of the Node.
     """
 
     name: str
@@ -143,10 +154,16 @@ class ReclaimRequester(Protocol):
         """Return the Node as it is now."""
 
     def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
-        """Write the request, and return the Node with it. This fails if the Node is no longer `node`."""
+        """Write a reclaim request on the Node, and return the updated Node.
+
+        This fails if the Node has changed since `node` was read.
+        """
 
     def keep(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
-        """Write the end of `request --until`, and return the Node with it. This fails like a request."""
+        """Write the end time of `request --until` on the Node, and return the updated Node.
+
+        This fails in the same cases as `request_reclaim`.
+        """
 
     def renew_heartbeat(self, node: NodeState, beat: Heartbeat, at: datetime) -> NodeState:
-        """Write the heartbeat, and return the Node with it."""
+        """Write the heartbeat on the Node, and return the updated Node."""

@@ -5,9 +5,9 @@ from collections.abc import Collection
 from typing import Final
 
 WARNING: Final = "Warning: "
-"""Begins a remark on something that is lost, left out or unsafe. Other remarks are advice."""
+"""The prefix of a remark about something that is lost, left out or unsafe. Other remarks are advice."""
 _CONTROL: Final = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
-"""What a terminal obeys instead of showing, except tab and line feed; and marks that reverse the text."""
+"""Matches control characters, except tab and line feed, and the Unicode marks that reverse text."""
 
 
 def escape_controls(text: str) -> str:
@@ -45,7 +45,7 @@ def warning(text: str) -> str:
 
 
 def counted(count: int, one: str, many: str | None = None) -> str:
-    """Return a count with its noun: `1 machine`, `2 machines`. `many` is the plural unless that adds an s."""
+    """Return a count with its noun: `1 machine`, `2 machines`. `many` is an irregular plural."""
     return f"{count} {one if count == 1 else many or f'{one}s'}"
 
 

@@ -44,10 +44,10 @@ class TypedTime:
     """A time whose instant may depend on the present and on a time zone.
 
     Attributes:
-        text: as typed.
+        text: the time as the user typed it.
         span: the distance from the present. If it is set, the other fields are not.
         day: a date, or the number of days after today. None for the next day that fits `weekday` and `clock`.
-        weekday: 0 is Monday.
+        weekday: the day of the week that the text names; 0 is Monday.
         clock: what the local clock shows, from 0 to 24 hours. None for the beginning of the day.
         zone: the offset or zone in the text.
     """
@@ -77,7 +77,8 @@ class TypedTime:
         Args:
             now: the present, for `now`, `today`, `tomorrow` and `yesterday`.
             zones: names of the schedules' time zones. Without any, UTC counts.
-            after: durations count from it, and `08:00` and `friday` are the first after it. By default `now`.
+            after: the start for relative times; by default `now`. A duration is added to it, and `08:00` or
+                `friday` means the first such time after it.
 
         Raises:
             InvalidSpec: zones disagree, the clock skips or repeats the time, or its year is not 1 to 9999.
@@ -107,6 +108,7 @@ class TypedTime:
         return instants.pop()
 
     def _in_zone(self, place: tzinfo | None, now: datetime, after: datetime) -> datetime:
+        """Return the instant in the zone `place`. Raise InvalidSpec if a clock change skips or repeats it."""
         if self.day is None:
             day = after.astimezone(place).date()
             while self.weekday not in (None, day.weekday()) or max(self._readings(day, place)) <= after:
@@ -124,7 +126,10 @@ class TypedTime:
         return first
 
     def _readings(self, day: date, place: tzinfo | None) -> tuple[datetime, datetime]:
-        """Return the instant by the offset before a change of the clock, and by that after it (PEP 495)."""
+        """Return the local time on `day` as two UTC instants: with `fold=0` and with `fold=1` (PEP 495).
+
+        They differ only if a clock change skips or repeats that time.
+        """
         local = datetime.combine(day, time(), place) + (self.clock or timedelta())
         # A day has one beginning, even if the clock changes at midnight.
         return local.astimezone(UTC), local.replace(fold=int(self.clock is not None)).astimezone(UTC)
@@ -147,6 +152,7 @@ def parse_seconds(text: str) -> float:
 
 
 def _span(text: str) -> timedelta | None:
+    """Return the duration of a text such as `1h30m`; None if the text is not a duration."""
     match = _SPAN.fullmatch("0s" if text == "0" else _UNIT_WORD.sub(lambda word: word[1][0], text))
     if match is None or not any(match.groups()):
         return None
@@ -178,6 +184,7 @@ def parse_time(text: str) -> TypedTime:
 
 
 def _in_24_hours(match: re.Match[str]) -> str:
+    """Convert a matched time such as `7pm` to `19:00`."""
     hour = int(match[1]) % 12 + (12 if match[3].lower() == "p" else 0)
     return f"{hour}{match[2] or ':00'}"
 

@@ -27,7 +27,7 @@ class TextEnum(str, Enum):  # noqa: UP042 - StrEnum would print `Active`, where 
 
 
 def detached(value: Any) -> Any:
-    """Return a copy of decoded data, so that a later edit of the original changes no value."""
+    """Return a deep copy of decoded JSON or YAML, so that later edits of the original do not affect it."""
     copies: dict[int, Any] = {}
     waiting: list[Any] = []
 
@@ -81,7 +81,7 @@ def _short(value: object) -> str:
 
 
 def _outline(value: object) -> str:
-    """Return the size of a collection, or the class of another value with its first field."""
+    """Return a placeholder for a large value: `<N items>`, or its class name with its first field."""
     if isinstance(value, tuple) and len(value) == 1 and attrs.has(type(value[0])):
         return f"({_outline(value[0])},)"
     if isinstance(value, Collection):

@@ -116,7 +116,7 @@ def _remedy(name: str) -> str:
 
 
 def _is_typo(typed: str, known: str) -> bool:
-    """Whether one slip of the keyboard turns a zone's name, or its city, into `typed`.
+    """Whether `typed` differs by at most one typing error from the zone name `known`, or from its city.
 
     A name that is only similar is often another city, with another clock: Beijing and Beirut. So is one with
     another initial (Salem, Belem), or a short one with another letter (Orsk, Omsk).

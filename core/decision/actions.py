@@ -58,7 +58,7 @@ class RemoveFinalizer:
 
 @attrs.frozen(kw_only=True)
 class CopyHold:
-    """Set the annotation of the ScheduledMachine that has a copy of its hold; None removes it."""
+    """Write the copy of a hold to an annotation of the ScheduledMachine. If `text` is None, remove it."""
 
     resource_version: str
     text: str | None
@@ -76,7 +76,10 @@ class UnblockDeletion:
 
 @attrs.frozen(kw_only=True)
 class ForgetHost:
-    """Remove the address from our RemoteMachine, so that its deletion resets no host. `user` has the host."""
+    """Remove the address from our RemoteMachine, so that its deletion does not reset the host.
+
+    `user` is the name of the other object that uses this host.
+    """
 
     target: ObjectReference
     resource_version: str
@@ -85,7 +88,7 @@ class ForgetHost:
 
 @attrs.frozen(kw_only=True)
 class AdoptOwner:
-    """Make the ScheduledMachine the owner of an object without one, or correct its uid after a restore.
+    """Add the owner reference to the ScheduledMachine to an object, or correct its uid after a restore.
 
     With `undo`, remove that owner instead.
     """
@@ -98,7 +101,9 @@ class AdoptOwner:
 
 @attrs.frozen(kw_only=True)
 class Create:
-    """Create one of the three objects by POST. A taken name is a conflict, unless that object is ours.
+    """Create the bootstrap object, the infrastructure object or the CAPI Machine by POST.
+
+    If the name is taken, that is a conflict, unless the existing object is ours.
 
     With `strict`, the API server refuses unknown fields instead of dropping them.
     """
@@ -111,7 +116,7 @@ class Create:
 
 @attrs.frozen(kw_only=True)
 class Delete:
-    """Delete one of the three objects, if it still has that uid."""
+    """Delete the bootstrap object, infrastructure object or CAPI Machine, if it still has that uid."""
 
     role: Role
     target: ObjectReference
@@ -136,7 +141,7 @@ class LabelMachine:
 
 @attrs.frozen(kw_only=True)
 class Cordon:
-    """Make the Node unschedulable, mark the cordon as ours, and remove the labels of its hours."""
+    """Cordon the Node, annotate the cordon as ours, and remove the labels `hours-left` and `stays-*`."""
 
     node: str
     resource_version: str
@@ -145,7 +150,7 @@ class Cordon:
 
 @attrs.frozen(kw_only=True)
 class Uncordon:
-    """Make the Node schedulable, and remove our mark."""
+    """Uncordon the Node, and remove the annotation that marks the cordon as ours."""
 
     node: str
     resource_version: str
@@ -163,7 +168,7 @@ class SetTaints:
 
 @attrs.frozen(kw_only=True)
 class SetLabels:
-    """Set the labels by which work selects the Node; None removes one."""
+    """Set the Node labels that pods use to select a lent Node; None removes one."""
 
     node: str
     uid: str
@@ -172,7 +177,7 @@ class SetLabels:
 
 @attrs.frozen(kw_only=True)
 class ChangeNode:
-    """Take one step with the Node of `spec.node`, in one patch. None removes a label or an annotation.
+    """Patch a plain Node for one `NodeStep`, such as OPEN. None removes a label or an annotation.
 
     `taints` and `cordoned` are None if they stay as they are.
     """
@@ -241,7 +246,10 @@ class PodEndCause(TextEnum):
 
 @attrs.frozen(kw_only=True)
 class Disruption:
-    """What the author of a pod learns about its end. `about` is the pod's controller, else the pod."""
+    """The explanation that a pod's author gets when we end the pod.
+
+    `about` is the object of the Event: the pod's controller, or the pod if it has none.
+    """
 
     cause: PodEndCause
     message: str
@@ -376,7 +384,7 @@ class Decision:
         events: the Events to emit after the status was written.
         wake_at: when to requeue the machine, because time alone could change the decision; None for never.
         confirm: parts to read live before `decide` is called again. With any, there are no actions.
-        late_at: from when the host is lent too long, if nothing changes; None for never.
+        late_at: when the host will be overdue for its return, if nothing changes; None for never.
         check_spec: whether to make a dry run of the spec when no other work waits, and then decide again.
     """
 

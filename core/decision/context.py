@@ -25,7 +25,8 @@ class ReconcileContext(ABC):
 
     Attributes:
         node: the Node of the machine.
-        joined: `node`, or a Node that can have work and requests before the machine is Active.
+        joined: the same Node as `node`, or a Node that can already have pods and reclaim requests before the
+            machine is Active.
         spot: the new `status.spotSchedule`.
         request: any reclaim request on the Node. `facts.requested` is set only if it starts a reclaim now.
         paused_by: what pauses this machine, for a message; None if nothing does.
@@ -33,7 +34,7 @@ class ReconcileContext(ABC):
     """
 
     is_reset: ClassVar[bool]
-    """Whether a reset of the host ends each loan. Without one, only the kubelet ends what a pod runs."""
+    """Whether the host is reset after each loan. If not, only the kubelet stops a pod's containers."""
 
     obs: Observation
     now: datetime
@@ -62,17 +63,23 @@ class ReconcileContext(ABC):
 
     @property
     def removal_time(self) -> datetime:
-        """The time for a removal's deadlines: the wall clock without its changes since the removal began."""
+        """The present time to compare with a removal's deadlines.
+
+        It is the wall clock, minus any jumps of that clock since the removal began.
+        """
         return self.now - self.obs.clock_set_by
 
     @property
     @abstractmethod
     def keeps_host(self) -> bool:
-        """Whether the cluster has the host, and has taken no last step to give it back."""
+        """Whether the host is lent, and the final step that gives it back has not been taken.
+
+        That step is the deletion of the Machine, or the patch that ends the loan of a plain Node.
+        """
 
     @property
     def may_keep_host(self) -> bool:
-        """The same, or unknown."""
+        """Whether `keeps_host` is true, or may be true because an object could not be read."""
         return self.keeps_host
 
     @property
@@ -92,12 +99,12 @@ class ReconcileContext(ABC):
 
     @property
     def hold_on_host(self) -> str | None:
-        """The copy of a hold that the host carries for its next machine; None without one."""
+        """The copy of a hold in the Node's annotation, kept for the next machine; None without one."""
         return None
 
     @property
     def may_record_node(self) -> bool:
-        """Whether `status.nodeRef` may name the Node now. From then on, each request on it counts."""
+        """Whether `status.nodeRef` may name the Node now. After that, no request on it counts as stale."""
         return True
 
     @property
@@ -114,12 +121,18 @@ class ReconcileContext(ABC):
 
     @property
     def is_due_back_now(self) -> bool:
-        """Whether the target leaves no time for a drain. A hold counts only if it decides."""
+        """Whether the host must be given back at once, without a drain.
+
+        A hold counts only if it is the rule that decides the target.
+        """
         return self.target.manner is Manner.NOW or self.target.decider is Decider.RECLAIM
 
     @property
     def may_join(self) -> bool:
-        """Whether no switch keeps the machine out. Only then does it matter what would prevent a join."""
+        """Whether the machine is enabled, has no kill switch, and is not being deleted.
+
+        Only then do the obstacles to a join matter.
+        """
         intent = self.machine.intent
         return intent.enabled and not intent.kill_switch and not self.machine.metadata.deleting
 
@@ -131,5 +144,5 @@ class ReconcileContext(ABC):
 
     @property
     def mark(self) -> str:
-        """The value of our cordon mark on a Node."""
+        """The machine's `namespace/name`, which marks a cordon or a claim on a Node as ours."""
         return self.machine.metadata.key

@@ -82,22 +82,26 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
 
 
 def node_to_stop(context: ReconcileContext) -> NodeView | None:
-    """Return the Node on which no work may run any more, by the same target as the decision."""
+    """Return the Node whose pods must be stopped at once, or None. It uses the same target as `decide`."""
     return None if is_let_go(context.machine) else way_of(context.machine).node_to_stop(context)
 
 
 def _let_go(context: ReconcileContext) -> Decision | None:
+    """Decide to do nothing if the machine is being deleted, and our finalizer is already removed."""
     return Decision(status=context.status) if is_let_go(context.machine) else None
 
 
 def _take_ownership(context: ReconcileContext) -> Decision | None:
-    """Correct owner references: the garbage collector deletes an object whose owner's uid does not exist."""
+    """Return a decision that only adds our finalizer and corrects owner references; None if not needed.
+
+    The garbage collector deletes an object whose owner's uid does not exist.
+    """
     groups = _ownership_groups(context)
     return Decision(status=context.status, groups=groups) if groups and context.obs.failure is None else None
 
 
 def _restore_hold(context: ReconcileContext) -> Decision | None:
-    """Store a hold that status has lost."""
+    """Return a decision that restores a hold to status from its copy in an annotation; None if not needed."""
     hold = restored_hold(context)
     if hold is None or _copy_must_wait(context):
         return None
@@ -105,7 +109,10 @@ def _restore_hold(context: ReconcileContext) -> Decision | None:
 
 
 def _remove_released_copy(context: ReconcileContext) -> Decision | None:
-    """Remove the copy of a released hold before status changes, or it would restore the hold."""
+    """Return a decision that only removes the annotation of a released hold; None if not needed.
+
+    This comes before status changes. Otherwise the annotation would restore the hold.
+    """
     if not has_outdated_copy(context) or context.obs.failure is not None or _copy_must_wait(context):
         return None
     return Decision(status=context.status, groups=(best_effort(*copy_hold(context)),))
@@ -116,13 +123,16 @@ _BEFORE_THE_PLAN: Final = (_let_go, _take_ownership, _restore_hold, _remove_rele
 
 
 def _with_named_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
-    """Add the end of the pods whose memory the owner needs, also during a drain."""
+    """Extend a plan by the deletion of the pods whose memory the owner needs, even during a drain."""
     deletions = memory_deletions(context)
     return attrs.evolve(plan, groups=(*plan.groups, best_effort(*deletions))) if deletions else plan
 
 
 def _with_hold_copied(context: ReconcileContext, decision: Decision) -> Decision:
-    """Add the copy of a hold to a decision that writes no status: both writes need the resourceVersion."""
+    """Extend a decision by the update of the hold's annotation, but only if it leaves status unchanged.
+
+    Both writes need the same resourceVersion, so one of them would conflict.
+    """
     copy = copy_hold(context)
     if not copy or _copy_must_wait(context) or decision.status != context.status:
         return decision
@@ -130,13 +140,17 @@ def _with_hold_copied(context: ReconcileContext, decision: Decision) -> Decision
 
 
 def _copy_must_wait(context: ReconcileContext) -> bool:
-    """Whether the object is deleted, or an urgent removal has yet to free the host: that goes first."""
+    """Whether to postpone work on the hold's annotation.
+
+    It waits while the ScheduledMachine is being deleted, and until an urgent removal has freed the host.
+    """
     return context.machine.metadata.deleting or (
         context.may_keep_host and context.target.manner is Manner.NOW
     )
 
 
 def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decision:
+    """Turn a plan into a Decision: add the new status, the Events, and the time to requeue."""
     if not plan.write_status:
         # The plan creates objects. The next reconcile sees them, and reports.
         wake_at = _earliest(context, plan, (verdicts.stale_until(context.verdict, context.now),))
@@ -189,7 +203,10 @@ def _is_relied_on(stored: ScheduledMachineStatus, new: ScheduledMachineStatus) -
 
 
 def _removal(shutdown: Shutdown | None) -> Shutdown | None:
-    """Drop the fields that only report. Whether there were pods to stop matters, but not their number."""
+    """Return `shutdown` without the fields that only report, for a comparison.
+
+    The number of pods becomes 0 or 1: it only matters whether there were pods to stop.
+    """
     if shutdown is None:
         return None
     pods = min(shutdown.remaining_pods or 0, 1)

@@ -17,7 +17,7 @@ class Obstacle(NamedTuple):
 
     Attributes:
         if_stalled: what a user can do if this lasts; empty if the user has caused it, and knows.
-        hands_off: whether the remains of an earlier loan have to stay, too.
+        hands_off: whether the leftovers of an earlier loan must not be cleaned up either.
     """
 
     reason: str
@@ -45,7 +45,11 @@ def _invalid(context: ReconcileContext) -> Obstacle | None:
 
 
 def _no_access(context: ReconcileContext) -> Obstacle | None:
-    """Lend only what can be taken back. Requests, taints and a Node that stays need the child cluster."""
+    """Return an obstacle if the child cluster is out of reach, and the machine needs it.
+
+    Reclaim requests, taints and a plain Node need the child cluster. A host is lent only if it can be taken
+    back.
+    """
     machine = context.machine
     unknown = context.obs.access_lost or context.no_access
     needed = (
@@ -57,7 +61,10 @@ def _no_access(context: ReconcileContext) -> Obstacle | None:
 
 
 def _answer_expired(context: ReconcileContext) -> Obstacle | None:
-    """Lend nothing after the announced end of the answer: the owner may be at the desk."""
+    """Return an obstacle if the provider's active answer is past its announced end.
+
+    The owner may be at the desk by then.
+    """
     end = announced_end(context.verdict, context.status)
     if end is None or context.now < end or context.target.decider is Decider.OVERRIDE:
         return None

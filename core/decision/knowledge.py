@@ -30,7 +30,8 @@ class Absent:
     Attributes:
         live: whether this comes from a live read, and not from a cache, which lags. Four steps require a live
             read: to remove the finalizer, to clear references, to create again, and to skip the drain.
-        why: for providers, the reason of the verdict (kind not served, or object not found).
+        why: the reason for the verdict if a provider is absent: its kind is not served, or the object is not
+            found.
     """
 
     live: bool = False
@@ -65,7 +66,7 @@ def value_of(known: "Known[T] | None") -> T | None:
 
 
 def all_of(each: "Sequence[Known[T]]") -> "Known[tuple[T, ...]]":
-    """Return the values that are present; unknown if one of them is."""
+    """Combine several reads: return the first Unknown if there is one, else all present values as a tuple."""
     unknown = next((one for one in each if isinstance(one, Unknown)), None)
     return unknown or Present(tuple(one.value for one in each if isinstance(one, Present)))
 

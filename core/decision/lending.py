@@ -34,7 +34,7 @@ def lost_access(status: ScheduledMachineStatus) -> Condition | None:
 
 
 def unreachable(conditions: tuple[Condition, ...]) -> Condition | None:
-    """Return ChildClusterReachable, unless it is True or absent."""
+    """Return the condition ChildClusterReachable if it exists and is not True; else None."""
     reachable = condition(conditions, reasons.CHILD_CLUSTER_REACHABLE)
     return reachable if reachable is not None and reachable.status != "True" else None
 
@@ -45,15 +45,16 @@ def decided_by_override(status: ScheduledMachineStatus) -> bool:
 
 
 def may_lack_record(status: ScheduledMachineStatus) -> bool:
-    """Whether a loan that is found in the cluster would be one by the schedule that status has missed.
+    """Whether status may have missed the start of a loan that the schedule caused.
 
-    Status records no loan and no removal then. A loan by an override says nothing about the provider.
+    That is possible if status records no loan, no removal, and no deciding override. A loan that an override
+    caused says nothing about the provider's answer.
     """
     return not (is_lent(status) or status.shutdown is not None or decided_by_override(status))
 
 
 def is_let_go(machine: MachineView) -> bool:
-    """Whether a machine is deleted, and only the finalizers of others keep it. It has no host any more."""
+    """Whether a machine is being deleted, and our finalizer is already removed. It has no host any more."""
     return machine.metadata.deleting and FINALIZER not in machine.metadata.finalizers
 
 
@@ -63,7 +64,10 @@ def is_switched_off(machine: MachineView) -> bool:
 
 
 def is_reclaimed(machine: MachineView, node: NodeView) -> bool:
-    """Whether the owner takes a lent host back. The first status of a reclaim records if there are pods."""
+    """Whether a reclaim is in progress, or the Node of a lent host has a request that will start one.
+
+    A request counts already, because the first status of a reclaim records whether there are pods.
+    """
     status = machine.status
     return reclaims.in_progress(status.reclaim) or (is_lent(status) and reclaims.is_requested(machine, node))
 
@@ -77,7 +81,10 @@ def must_leave_now(status: ScheduledMachineStatus, *, asked: bool) -> bool:
 
 
 def owner_waits(machine: MachineView, node: NodeView | None) -> bool:
-    """Whether all work on the host is forbidden, lent or not. This needs no decision."""
+    """Whether no pod may run on the host: the kill switch, a request, a reclaim or a hold applies.
+
+    It does not matter whether the host is lent. The result needs no call of `decide`.
+    """
     record = machine.status.reclaim
     reclaimed = reclaims.in_progress(record) or reclaims.held(record) or reclaims.is_requested(machine, node)
     return machine.intent.kill_switch or reclaimed

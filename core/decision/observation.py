@@ -75,11 +75,12 @@ class Intent:
 
 @attrs.frozen(kw_only=True)
 class MachineView:
-    """The ScheduledMachine. `spec` is None if it is invalid; then `problems` says why.
+    """The fields of a ScheduledMachine that decisions need.
 
-    `made_of` has digests of the fields that a machine is created from, and `host` its address and port
-    (`manifest.py`), or its plain Node. `digest` changes when the spec needs a new dry run.
-    `edited_at` is when a user last wrote spec or annotations, by the API server's clock; None if unknown.
+    `spec` is None if it is invalid; then `problems` says why. `made_of` has digests of the spec fields that a
+    CAPI Machine is created from (`manifest.py`). `host` identifies the host by its address and port, or by
+    its plain Node. `digest` changes when the spec needs a new dry run. `edited_at` is when a user last wrote
+    spec or annotations, by the API server's clock; None if unknown.
     """
 
     metadata: Metadata
@@ -101,7 +102,7 @@ class ProviderView:
 
     Attributes:
         generation: `metadata.generation`; 0 if unknown.
-        status: as found; None if there is none.
+        status: the provider's status as plain JSON; None if there is none.
         stale_since: when this controller first saw the status `stale`; None if it is not.
     """
 
@@ -174,11 +175,12 @@ class DependentView:
     """A bootstrap or infrastructure object.
 
     Attributes:
-        done: whether its provider has delivered: the bootstrap data, or a provider id.
+        done: whether its provider has produced its result: the bootstrap data, or a provider id.
         failure: the failure that its provider reports now; empty if there is none.
         warning: an error that only a condition reports. It may pass, so it is shown, and decides nothing.
-        host: its address and port, like `MachineView.host`.
-        access: only for a RemoteMachine whose deletion waits for k0smotron.
+        host: the address and port of its host, like `MachineView.host`.
+        access: how k0smotron reaches the host; set only for a RemoteMachine whose deletion waits for
+            k0smotron.
     """
 
     metadata: Metadata
@@ -230,12 +232,12 @@ class NodeView:
 
 
 class Unseen(NamedTuple):
-    """A time in which no controller has reconciled a machine.
+    """A period in which no controller reconciled a machine.
 
     Attributes:
-        since: the end of the previous leader; None if that is unknown.
-        until: when this process has found the status still right; None if it has not.
-        ready_changed_at: that of the Node at `until`.
+        since: when the previous leader last renewed its Lease; None if that is unknown.
+        until: when this process first found that the stored status was still correct; None if it has not.
+        ready_changed_at: the last transition of the Node's condition `Ready`, as seen at `until`.
     """
 
     since: datetime | None
@@ -259,19 +261,20 @@ class PodView:
 
     Attributes:
         owner: its controller, as `kind/name`; empty if it has none.
-        controller: the same object, for an Event about it.
+        controller: the owner reference to that controller, for an Event about it.
         daemon: whether it names a DaemonSet as its controller, and that is not known to be false.
         skips_drain: whether a label of Cluster API exempts it from graceful drains.
         may_complete: whether that label asks a drain to wait for its end, instead of evicting it.
         forced: whether its first deletion had a grace period of at most a second.
         mirror: whether it is the mirror pod of a static pod.
-        placed: whether its creator has chosen the Node. Only the scheduler heeds a taint.
+        placed: whether its creator has set its `nodeName`. That bypasses the scheduler, which alone heeds a
+            NoSchedule taint.
         claims: its PersistentVolumeClaims.
         arrived_at: when it was created or bound to the Node, by the API server's clock; None if unknown.
         kept_by_finalizer: whether its deletion waits only for a finalizer, and no longer for its kubelet.
-        shortened: whether its grace period is now so short that it needs no cut. A kubelet that has seen a
-            longer one keeps that.
-        unreachable_seconds: its toleration of a Node that is unreachable; None if that has no end.
+        shortened: whether its grace period is now so short that we need not shorten it. A kubelet that has
+            seen a longer one keeps that.
+        unreachable_seconds: for how many seconds it tolerates an unreachable Node; None for ever.
         running: whether its kubelet has reported the phase Running.
         ends_soon: whether it is being deleted, with a grace period of at most five minutes.
     """
@@ -328,8 +331,9 @@ class HeartbeatAge:
     Attributes:
         age: for how long this process has seen the same value, or has not been able to read the Node.
         renewed: whether this process has seen the value change. If not, it may be older than `age`.
-        repeated_for: the time from the first to the last of the heartbeats that name the present triggers.
-            Only those count that this process has seen arrive since the Node got its list and its limits.
+        repeated_for: for how long the agent has kept reporting the same triggers: the time from the first to
+            the last such heartbeat. Only those count that this process has seen arrive since the agent's
+            configuration on the Node last changed.
     """
 
     age: timedelta
@@ -389,7 +393,7 @@ class Failure:
 
     Attributes:
         step: the action in words, such as `create infrastructure`.
-        kind: what decisions use. To leave it out is deprecated.
+        kind: the type of the step, which decisions use instead of `step`. To leave it out is deprecated.
         reason: the API server's reason, such as Forbidden, or NameConflict.
         since: when the step first failed without a success since then.
     """
@@ -412,18 +416,21 @@ class Observation(DeprecatedObservationFields):
 
     Attributes:
         node: the Node in the child cluster with the Machine's provider id, or the one that the Machine names.
-        last_node: without a Machine of ours: a Node that names this machine, else `status.lastNode`.
+        last_node: the Node that may be left over while we have no Machine: one that names this machine, else
+            `status.lastNode`.
         last_node_claimed: whether another CAPI Machine has the provider id of `last_node`.
         last_node_confirmed: whether `last_node` was read live for this decision.
-        former_provider_id: that of our last CAPI Machine that this process has seen.
-        pods: on `node`, else on `last_node`; listed only while a removal or an orphaned Node needs them.
+        former_provider_id: the provider id of our last CAPI Machine that this process has seen.
+        pods: the pods on `node`, else on `last_node`; listed only while a removal or an orphaned Node needs
+            them.
         agent_config: the node agent's ConfigMap; read only if the spec or a label asks for an agent.
         returning: pods that come back after each eviction, by owner.
         had_volumes: whether a pod that was seen during this drain had a PersistentVolumeClaim.
         had_placed: whether a pod that had to leave during this drain was `placed`.
-        pod_ages: by uid, for how long each pod that has to go has been seen. Others count as new.
-        volumes: those that the Node still has to detach; None until a decision asks for them.
-        failure: that of the last reconcile. Its message must not change from retry to retry.
+        pod_ages: for how long each pod that has to go has been seen, by uid. A pod without an entry counts as
+            new.
+        volumes: the volumes that the Node still has to detach; None until a decision asks for them.
+        failure: the step that failed in the last reconcile. Its message must not change from retry to retry.
         same_host: another ScheduledMachine of the namespace with this host, as `namespace/name`, or empty.
         host_taken: why such a machine keeps this one from being created (`reconcile/hosts.py`), or empty.
         host_killed_by: the name of such a machine whose kill switch is on, or empty.
@@ -434,15 +441,18 @@ class Observation(DeprecatedObservationFields):
         return_deadline: `status.returnDeadline` of the last decision, even if it could not be stored.
         pruned_fields: the status fields that the API server dropped at the last write.
         unclaimed_nodes: all Nodes that name this machine, and whose provider id no CAPI Machine has.
-        spec_check: a dry run that status does not have yet, or absent. None if the caller makes no dry runs.
+        spec_check: the result of a dry run that status does not have yet, or absent. None if the caller makes
+            no dry runs.
         pooled_host: the host that a pool has reserved for the machine; None until a decision asks for it.
         pods_cached: whether `pods` come from a cache, which may lack some.
-        pods_stopped_at: when pods were deleted apart from the plan (`node/stop_work.py`); None if none were.
+        pods_stopped_at: when `node/stop_work.py` deleted pods independently of the plan; None if it did not.
         machine_confirmed: whether `capi_machine` was read live for this decision.
-        access_lost: why the kubeconfig cannot be read any more, while its connection serves to end the loan.
+        access_lost: why the kubeconfig cannot be read any more, while the existing connection is still used
+            to end the loan.
         keeps_record: True updates `status.record`, False removes it, and None copies the stored one.
-        unseen: the time without a controller that the record may not know of yet.
-        heartbeat: None if the caller does not measure its age; then each heartbeat counts as new.
+        unseen: a period without a controller that `status.record` may not account for yet.
+        heartbeat: the age of the agent's heartbeat. None if the caller does not measure it; then each
+            heartbeat counts as new.
     """
 
     machine: MachineView
@@ -520,7 +530,7 @@ def names_of(machine: Metadata) -> tuple[str, str]:
 
 
 def tokens_of(node: NodeView) -> list[str]:
-    """Return by what a Node is found beside its name: its provider id, and the machine that it names."""
+    """Return the keys, other than its name, that index a Node: its provider id, and the machine it names."""
     return [token for token in (node.provider_id, machine_named_by(node)) if token]
 
 

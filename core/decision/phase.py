@@ -51,9 +51,9 @@ class Existence(Enum):
     FAILING = auto()
     """A Machine whose provider reports a failure, or a step that keeps failing."""
     LEAVING = auto()
-    """At least one of the three objects."""
+    """At least one of the Machine, the bootstrap object and the infrastructure object still exists."""
     GONE = auto()
-    """None of them."""
+    """None of these objects exists."""
 
 
 _PHASES: Final[Mapping[Goal, Mapping[Existence, Phase]]] = {

@@ -37,14 +37,17 @@ class Taints:
 
 @attrs.frozen(kw_only=True)
 class Findings:
-    """What only the way of lending knows, for the report. The defaults fit a way without such things.
+    """The input of the status report that depends on the way of lending.
+
+    A way leaves the fields that do not apply to it at their defaults.
 
     Attributes:
-        machine_ref, bootstrap_ref, infrastructure_ref, provider_id, lent_since, spec_check: for status.
+        machine_ref, bootstrap_ref, infrastructure_ref, provider_id, lent_since, spec_check: the new values of
+            these fields of status.
         check_at: when the spec needs a dry run.
         references: the condition ReferencesValid, if an object that the spec names has a problem.
         host_shared: why another machine or object has the same host; empty if none has.
-        spec_accepted, host_reset: these conditions; None for no condition.
+        spec_accepted, host_reset: the conditions SpecAccepted and HostReset; None for no condition.
         node_stays: whether a Node is in the cluster although the host is not lent.
         has_cluster: whether the cluster exists, so that missing access to it matters between two loans.
     """
@@ -66,10 +69,11 @@ class Findings:
 
 @attrs.define(kw_only=True, eq=False)
 class Plan:
-    """The result of one reconcile.
+    """What one reconcile wants to do, and the values from which the new status is derived.
 
     Attributes:
-        state: None keeps the stored phase, for example because something could not be read.
+        state: what exists of the machine, which determines the phase. None keeps the stored phase, for
+            example because something could not be read.
         reason: the reason of the Ready condition.
         message: one sentence: the state of the machine, or what it waits for.
         remedy: the end of the message: how a user can end the wait. It is also shown if a step fails.
@@ -80,10 +84,11 @@ class Plan:
         node_removed: the NodeRemoved condition; None for no condition.
         disturbed: the NodeUndisturbed condition; None for no condition.
         scheduled: the message of the Scheduled condition; empty for the target's own sentence.
-        taints: None keeps the stored taints and their condition.
+        taints: the taints to report in status. None keeps the stored taints and their condition.
         closes: whether the Node is leaving, or has to stay cordoned. Its upkeep does not open it then.
         replace: whether the Machine has to be removed now, although it is wanted.
-        write_status: False leaves the write to the next reconcile, which has more to report.
+        write_status: whether to write status now. False leaves the write to the next reconcile, which has
+            more to report.
         wakes: when to requeue the machine, because time alone could change the decision.
         confirm: parts to read live before the next decision. With any, the rest of the plan is ignored.
     """

@@ -14,7 +14,8 @@ class Policy(DeprecatedPolicyFields):
     """Settings that apply to all machines.
 
     Attributes:
-        provisioning_timeout: when status reports that a new machine has no Node. Nothing is deleted.
+        provisioning_timeout: how long a new machine may lack a Node before status reports that. Nothing is
+            deleted.
         usual_join: how long a host that has never joined holds a slot of --max-provisioning. Others hold it
             for twice the time of their last join.
         replace_after, replace_at_most: first and longest wait before a failed Machine is replaced.

@@ -10,5 +10,8 @@ _LONGEST: Final = timedelta(minutes=10)
 
 
 def recheck_at(since: datetime, checked: datetime) -> datetime:
-    """Return the next check of a fault that began at `since`. The wait doubles: a fleet may share a fault."""
+    """Return when to check a fault again that began at `since`, and was last `checked` then.
+
+    The wait doubles each time, because a whole fleet may have the same fault.
+    """
     return later(checked, max(_FIRST, min(checked - since, _LONGEST)))

@@ -36,6 +36,7 @@ def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple
 
 
 def _held(context: ReconcileContext, record: Reclaim) -> str:
+    """Return the message about a hold: its reason, and what ends it or how to release it."""
     meta = context.machine.metadata
     stored = context.status.reclaim
     release = reclaims.kubectl_release(meta.namespace, meta.name, stored.observed_at if stored else None)
@@ -52,6 +53,7 @@ def why_not_lent(context: ReconcileContext) -> tuple[str, str]:
 
 
 def _other_rule(context: ReconcileContext) -> tuple[str, str]:
+    """Return reason and message for a machine that is kept out by another rule than `Decider.OWNER`."""
     intent = context.machine.intent
     record = context.status.reclaim
     if intent.kill_switch:
@@ -67,12 +69,12 @@ def _other_rule(context: ReconcileContext) -> tuple[str, str]:
 
 
 def awaits_finalizer(context: ReconcileContext) -> bool:
-    """Whether the object is being deleted, and still has our finalizer."""
+    """Whether the ScheduledMachine is being deleted, and still has our finalizer."""
     meta = context.machine.metadata
     return meta.deleting and FINALIZER in meta.finalizers
 
 
 def drop_finalizer(context: ReconcileContext) -> Group | None:
-    """Remove our finalizer if the object is being deleted."""
+    """Return the group that removes our finalizer if the ScheduledMachine is being deleted; else None."""
     version = context.machine.metadata.resource_version
     return required(RemoveFinalizer(resource_version=version)) if awaits_finalizer(context) else None

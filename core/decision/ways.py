@@ -21,21 +21,22 @@ C = TypeVar("C", bound=ReconcileContext)
 
 @attrs.frozen(kw_only=True)
 class Way(Generic[C]):
-    """All that a reconcile asks of a way of lending.
+    """The functions that a reconcile calls for one way of lending: Cluster API, or a plain Node.
 
     Attributes:
         has_objects: whether a machine has a Cluster and the three objects of `Role`, which must be watched.
-        tokens_for: the names and tokens of the Nodes whose changes concern a machine.
-        find_nodes: `node` and `last_node` of the observation.
-        recorded_node: the Node of a machine, as far as it is known without Cluster API's objects.
-        shows_loan: whether a Node itself shows that the host is lent, also if status is lost.
-        needs_pods: whether the pods of that Node matter now.
-        is_idle: whether these pods are only guarded, so that their watch is not urgent.
-        plan_for: the plan; a decision if something has to be stored before anything else happens.
-        tends_node: whether the machine may keep its Node up to date now.
-        findings_of: what the report needs beside the plan.
-        node_to_stop: the Node on which no work may run any more.
-        needs_proof: whether `node_to_stop` depends on a live read of the Machine.
+        tokens_for: returns the lookup keys, such as names and provider ids, of the Nodes whose changes
+            concern a machine.
+        find_nodes: returns `node` and `last_node` of the observation.
+        recorded_node: returns the Node of a machine, as far as it is known without Cluster API's objects.
+        shows_loan: returns whether the Node itself shows that the host is lent, even if status is lost.
+        needs_pods: returns whether the pods of the Node have to be listed now.
+        is_idle: returns whether no drain waits for these pods, so that their watch is not urgent.
+        plan_for: returns the plan, or a decision if something has to be stored before anything else happens.
+        tends_node: returns whether the machine may do the upkeep of its Node now.
+        findings_of: returns what the status report needs beside the plan.
+        node_to_stop: returns the Node whose pods must be stopped at once, if any.
+        needs_proof: returns whether `node_to_stop` depends on a live read of the Machine.
     """
 
     has_objects: bool

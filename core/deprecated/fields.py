@@ -33,7 +33,8 @@ class DeprecatedObservationFields:
     """The deprecated parts of an observation.
 
     Attributes:
-        agent_present: if a removal waits `Policy.agent_grace` for the agent. The controller never sets it.
+        agent_present: whether a removal waits `Policy.agent_grace` for the agent. The controller never sets
+            it.
     """
 
     agent_present: bool = attrs.field(default=False, repr=False)
@@ -43,5 +44,8 @@ E = TypeVar("E", bound=Enum)
 
 
 def kind_of_phrase(step: str, kinds: type[E]) -> E:
-    """Return `Failure.kind` for programs older than the field: the first kind whose words begin `step`."""
+    """Derive `Failure.kind` from the text `step`, for callers that were written before that field existed.
+
+    The result is the first kind whose value is a prefix of `step`.
+    """
     return next(kind for kind in kinds if step.startswith(kind.value))

@@ -22,7 +22,7 @@ KINDS: Final = (COMPOSITE, MANUAL)
 
 @attrs.frozen(kw_only=True)
 class Undo:
-    """How to remove such an override.
+    """The changes that remove an override of the first release.
 
     Attributes:
         schedule: the new `spec.schedule` of the machine; None if it stays.
@@ -36,7 +36,7 @@ class Undo:
 
 
 def schedule_name(machine: MachineView) -> str:
-    """Return the name of both schedules."""
+    """Return the name that both schedules of the machine's override have."""
     return f"{machine.metadata.name}-override"
 
 
@@ -44,7 +44,7 @@ def plan_undo(machine: MachineView, found: Mapping[Kind, Mapping[str, Any]], unr
     """Return how to remove the override of a machine. Schedules without its label belong to a user, and stay.
 
     Args:
-        machine: the machine.
+        machine: the ScheduledMachine that may have such an override.
         found: the schedules with the name of an override, in the order of `KINDS`.
         unreadable: why a schedule could not be read; empty if all could.
     """

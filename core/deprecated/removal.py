@@ -32,9 +32,10 @@ def empty_annotations(context: ReconcileContext, capi: CapiMachineView) -> tuple
 
 
 def cancelled_shutdown(context: ReconcileContext, capi: CapiMachineView) -> Shutdown | None:
-    """Return `status.shutdown` of a machine that is wanted again: `empty_annotations` may still need it.
+    """Return the `status.shutdown` to keep for a machine that is wanted again; usually None.
 
-    It has no deadlines, so that the next removal gets new ones.
+    It is kept only while `empty_annotations` needs it to recognise the annotations of the first release. It
+    has no deadlines, so that the next removal gets new ones.
     """
     stored = context.status.shutdown
     return Shutdown(cause=stored.cause) if stored is not None and empty_annotations(context, capi) else None

@@ -18,10 +18,11 @@ class AgentFeature:
     """A field of `spec.reclaim` that only the agent can fulfil.
 
     Attributes:
-        field: its name.
-        word: in the heartbeat. `no-` in front says that the agent has tried and failed. An agent that
-            ignores the field writes neither.
-        failure, remedy: what such an agent cannot do, and what a person can do then.
+        field: the name of the field in `spec.reclaim`.
+        word: the word that confirms the feature in the heartbeat. `no-` in front says that the agent has
+            tried and failed. An agent that ignores the field writes neither.
+        failure, remedy: texts for a message: what an agent that has failed cannot do, and what a person can
+            do then.
     """
 
     field: str
@@ -40,10 +41,11 @@ class Trigger(AgentFeature):
     """An event that requests the machine back, as a listed program does.
 
     Attributes:
-        key: in `reclaim.toml`, and the name of the attribute of `ReclaimPolicy`.
-        reason: its name in the reason of a request (`request.py`).
-        event: the trigger in a sentence.
-        for_owner, for_owner_if_failed: what `5spot-agent status` says. `{gives}` is a form of the verb.
+        key: the trigger's key in `reclaim.toml`, which is also the name of its attribute in `ReclaimPolicy`.
+        reason: the name of the trigger in the reason of a request (`request.py`).
+        event: the words that describe the trigger in a message.
+        for_owner, for_owner_if_failed: what `5spot-agent status` says if the trigger works, and if it has
+            failed. `{gives}` is replaced by a form of the verb "give".
         annotation: the key under which a plain Node has the value of its field; empty for a boolean field.
     """
 
@@ -107,5 +109,5 @@ AGENT_FIELDS: Final = " or ".join(("killIfCommands", *(f"reclaim.{it.field}" for
 
 
 def events_of(triggers: Iterable[Trigger]) -> tuple[str, ...]:
-    """Return the triggers in words."""
+    """Return the description of each trigger for a message, such as `an unlock or a login`."""
     return tuple(it.event for it in triggers)

@@ -25,7 +25,7 @@ _HOST_STOPS: Final = "host-stops"
 
 
 class OwnerReport(Enum):
-    """What an agent that is asked says about its owner. Without an answer, the owner may be there."""
+    """An agent's reply to the ask whether its owner is away. Without a reply, the owner may be present."""
 
     AWAY = "owner-away"
     LOCK_UNREPORTED = "lock-unreported"
@@ -36,8 +36,9 @@ class Heartbeat:
     """What an agent reports. Each part of the agent gives a value with its own fields, and `|` joins them.
 
     Attributes:
-        digest: of the list of programs.
-        fulfilled, failed: the features that the agent knows, and is asked for.
+        digest: the digest of the list of programs that the agent watches for.
+        fulfilled, failed: the requested features that work, and those that the agent has tried without
+            success.
         owner_first: whether the owner has precedence over the pods.
         memory_short: whether the owner leaves too little memory for new pods.
         pods_to_end: the uids of the pods whose memory the owner needs.
@@ -73,12 +74,12 @@ class Heartbeat:
         return self.answer is OwnerReport.AWAY
 
     def confirms(self, feature: AgentFeature) -> bool | None:
-        """Return whether the agent fulfils a feature; None if it ignores it."""
+        """Return True if a feature works, False if it has failed, and None if the agent ignores it."""
         return feature in self.fulfilled or (False if feature in self.failed else None)
 
     @property
     def words(self) -> str:
-        """The annotation without its time."""
+        """The value of the heartbeat annotation, without the time at its end."""
         words = (
             self.digest,
             *map(self._word_for, TRIGGERS),
@@ -94,7 +95,7 @@ class Heartbeat:
         return " ".join(filter(None, words))
 
     def text(self, at: datetime) -> str:
-        """Return the annotation."""
+        """Return the value of the heartbeat annotation for the time `at`."""
         return f"{self.words} {format_instant(at.replace(microsecond=0))}"
 
     def _word_for(self, feature: AgentFeature) -> str:
@@ -113,7 +114,7 @@ def of_feature(feature: AgentFeature, *, works: bool = True, answer: OwnerReport
 
 
 def of_words(words: Collection[str], digest: str = "") -> Heartbeat:
-    """Return what these words say."""
+    """Return the Heartbeat that the words of an annotation encode. Unknown words are ignored."""
     return Heartbeat(
         digest=digest,
         fulfilled=frozenset([feature for feature in _FEATURES if feature.word in words]),

@@ -63,9 +63,11 @@ class NodeStep(TextEnum):
 
 @attrs.frozen
 class Key(Generic[T]):
-    """A row of the table. `read` gives the key its type, and returns None for a malformed text.
+    """One label, annotation or taint of a Node.
 
-    `removed_by` has the steps that remove it from a Node that stays. It also goes when its rule ends.
+    `read` parses its text, and returns None if that is malformed. `removed_by` has the steps that remove the
+    key from a Node that stays in the cluster. The key is also removed when the rule that set it no longer
+    applies.
     """
 
     name: str

@@ -1,4 +1,4 @@
-"""What both sides conclude from the keys of a Node, and the patch that writes them."""
+"""What controller and agent conclude from a Node's labels and annotations, and the patch that writes them."""
 
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
@@ -28,7 +28,10 @@ def is_labelled(labels: Mapping[str, str]) -> bool:
 
 
 def is_closed(taints: Iterable[tuple[str, str]], annotations: Mapping[str, str]) -> bool:
-    """Whether the Node of `spec.node` is not lent: it is closed and drained. `taints`: keys and effects."""
+    """Whether a plain Node is closed and drained: it has our taint, and no `lent-since`.
+
+    `taints` are the Node's taints as `(key, effect)` pairs.
+    """
     return LENT_SINCE not in annotations and (CLOSED_TAINT, "NoSchedule") in taints
 
 
@@ -38,7 +41,10 @@ def has_capi_metadata(labels: Mapping[str, str], annotations: Mapping[str, str])
 
 
 def is_managed(labels: Mapping[str, str], annotations: Mapping[str, str], *, closed: bool) -> bool:
-    """Whether the Node shows that a machine may act on it. A plain Node needs a claim, and its consent."""
+    """Whether the Node's labels and annotations show that a ScheduledMachine may manage it.
+
+    A plain Node needs both the consent label and a claim from the namespace that this label names.
+    """
     if closed or LENT_SINCE in annotations or CLAIMED_BY in annotations:
         return CONSENT in labels and annotations.get(CLAIMED_BY, "").startswith(f"{labels[CONSENT]}/")
     return has_capi_metadata(labels, annotations) or is_labelled(labels) or LENT in labels

@@ -4,7 +4,7 @@ from enum import Enum
 
 
 class ClosedPods(Enum):
-    """The pods of borrowers on a closed Node. If it has several kinds, the first one counts."""
+    """The state of borrowers' pods on a closed Node. If several values apply, the first one counts."""
 
     STOPPABLE = "true"
     """A request would end a pod sooner. Agents of 0.5.0 know only this value."""
@@ -15,5 +15,5 @@ class ClosedPods(Enum):
 
 
 def read_closed_pods(text: str) -> ClosedPods:
-    """Return the value of the annotation. One of a later release promises no end."""
+    """Parse the annotation `has-pods`. An unknown value, as from a later release, counts as STAYING."""
     return next((it for it in ClosedPods if it.value == text), ClosedPods.STAYING)

@@ -53,13 +53,16 @@ def reason_of_trigger(trigger: Trigger, event: str) -> str:
 
 
 def reason_by_hand(text: str) -> str:
-    """Return the reason for an operator's text. Whatever the text is, its cause is `BY_HAND`."""
+    """Return the reason for an operator's request: `text`, with a prefix if it looks like an agent's reason.
+
+    So `cause_in` always returns `BY_HAND` for it.
+    """
     return text if cause_in(_tidy(text)) is RequestCause.BY_HAND else f"by hand: {text}"
 
 
 @attrs.frozen(kw_only=True)
 class Request:
-    """A request on the Node with this uid. `text` and `requested_at` are as written there."""
+    """A reclaim request on the Node with `node_uid`. `text` and `requested_at` are the raw annotations."""
 
     text: str
     requested_at: str | None
@@ -92,5 +95,6 @@ def request_annotations(reason: str, at: datetime) -> dict[str, str]:
 
 
 def _tidy(text: str) -> str:
+    """Return the text on one line, without unprintable characters, and cut to `REASON_LENGTH`."""
     # A no-break space is not printable, and dropping it would join two words.
     return "".join(char for char in " ".join(text.split()) if char.isprintable())[:REASON_LENGTH]

@@ -19,14 +19,16 @@ class LogicAnswer:
     """What a provider answers at one instant.
 
     Attributes:
-        active: None if there is no answer now. Then `Ready` is False, and the published `active` stays.
+        active: the answer; None if there is none now. Then `Ready` is False, and the published `active`
+            stays.
         reason: reason of the condition `Ready`.
         message: message of the condition `Ready`, one sentence for people.
         next_transition: when the answer is expected to change; None for never, or if unknown.
         lasts_until: until when the answer is known to last, if that is not `next_transition`; or `NO_END`.
         timezone: the zone that was used, None if the kind has none.
         wake_at: when to compute the answer again although no input changed; None for never.
-        settled: False while the answer is uncertain for a moment. Then nothing is written.
+        settled: whether the answer may be published. It is False while the answer is uncertain for a moment;
+            then nothing is written.
     """
 
     active: bool | None
@@ -44,7 +46,7 @@ class Prediction:
     """The answer at another instant, for a forecast.
 
     Attributes:
-        active: None if there is no answer, or if it is unknown.
+        active: the predicted answer; None if there is no answer, or if it is unknown.
         edge: until when the answer lasts at least, or since when if the forecast looks back; None for ever.
         abstains: whether the provider abstains on purpose.
     """
@@ -56,10 +58,10 @@ class Prediction:
 
 @attrs.frozen(kw_only=True)
 class Nesting:
-    """What lies below a provider.
+    """A summary of all providers that a provider references, directly or through composites.
 
     Attributes:
-        levels: of composites, with the provider itself.
+        levels: how many levels of composites there are, including the provider itself.
         providers: the labels of the providers below it, up to a limit.
         cyclic: whether there is a cycle of references. Then the other attributes are empty.
     """
@@ -71,12 +73,13 @@ class Nesting:
 
 @attrs.define(eq=False)
 class Shared:
-    """Results that the composites of a namespace share, so that layers of them cost linear time.
+    """A cache that the composites of a namespace share, so that nested composites cost linear time.
 
     Attributes:
-        nestings: by the label of a provider.
-        predictions: by label, instant, whether the forecast looks back, and whether it is sure.
-        now: of the forecasts that have made `predictions`.
+        nestings: the Nesting of each provider, by its label.
+        predictions: the cached predictions, by the provider's label, the instant, `Forecast.back` and
+            `Forecast.sure`.
+        now: the present time of the forecasts that have filled `predictions`.
     """
 
     nestings: dict[str, Nesting] = attrs.field(factory=dict)
@@ -91,7 +94,8 @@ class Members:
     Attributes:
         seen: returns what a provider publishes.
         logic: returns the logic of its spec; None if it is missing, refused, or of a kind that is not ours.
-        shared: computed from these two. Make new Members when a spec changes, or a status without logic.
+        shared: a cache of results from `seen` and `logic`. Make new Members when a spec changes, or the
+            status of a provider that has no logic.
     """
 
     seen: Callable[[ScheduleReference], Known[ProviderView]]
@@ -115,7 +119,7 @@ class Inputs:
 
 
 class Outlook(Protocol):
-    """What a logic may ask of the forecast that looks at it. With `back`, that searches the past."""
+    """The part of a Forecast that `Logic.predict` may use. `back` is true if it searches the past."""
 
     members: Members
     back: bool
@@ -125,7 +129,10 @@ class Outlook(Protocol):
 
 
 class Logic(Protocol):
-    """A spec that can answer. It is made once per generation, and asked at each change and transition."""
+    """The compiled spec of a provider, which computes its answers.
+
+    It is built once per generation, and called at each change and transition.
+    """
 
     @property
     def references(self) -> tuple[ScheduleReference, ...]:
@@ -153,7 +160,10 @@ class Unaided(ABC):
         """Return the answer at `now` (UTC, whole seconds)."""
 
     def predict(self, at: datetime, forecast: Outlook) -> Prediction | None:
-        """Return the answer at another instant. Looking back, it has no edge, since the start is unknown."""
+        """Return the answer at another instant.
+
+        In a search of the past, the prediction has no `edge`, because the start of an answer is unknown.
+        """
         answer = self.answer(at, Inputs(members=forecast.members))
         return Prediction(
             active=answer.active,

@@ -29,7 +29,7 @@ _NAMED: Final = 5
 
 
 class _Says(Protocol):
-    """What an operator needs to know of a member, now or at another instant."""
+    """What `allOf`, `anyOf`, `not` and `firstOf` need to know of a member, now or at another instant."""
 
     @property
     def active(self) -> bool | None:
@@ -60,7 +60,7 @@ class _Member:
 
 @attrs.frozen(kw_only=True)
 class _Outcome(Generic[S]):
-    """The result of an operator.
+    """The result of `allOf`, `anyOf`, `not` or `firstOf` over the answers of its members.
 
     Attributes:
         by: the members that decide.
@@ -78,7 +78,7 @@ class _Outcome(Generic[S]):
 
 @attrs.frozen
 class Composite:
-    """One operator, and the providers that it combines."""
+    """The logic of a CompositeSpotSchedule: one operator, such as `allOf`, and the providers it combines."""
 
     operator: str
     references: tuple[ScheduleReference, ...]
@@ -117,7 +117,7 @@ class Composite:
         return Prediction(active=outcome.active, edge=edge, abstains=outcome.abstains)
 
     def causes(self, active: bool | None, members: Members, now: datetime) -> set[str]:  # noqa: FBT001 - a value
-        """Return `kind/name` of the members that lead to this answer; none if they lead to another."""
+        """Return `kind/name` of the members that decide the answer; none if that differs from `active`."""
         outcome = self._outcome([_member(reference, members, now) for reference in self.references])
         return {member.name for member in outcome.by} if outcome.active is active else set()
 
@@ -127,6 +127,7 @@ class Composite:
         return {"not": _not, "firstOf": _first_of}[self.operator](seen)
 
     def _unknown(self, outcome: _Outcome[_Member], now: datetime) -> LogicAnswer:
+        """Return the result for a composite without an answer. Its message names the unknown members."""
         if outcome.abstains:
             text = f"every member of {self.operator} abstains"
             return LogicAnswer(active=None, reason=reasons.EXPIRED, message=text)
@@ -146,6 +147,7 @@ class Composite:
 
 
 def _member(reference: ScheduleReference, members: Members, now: datetime) -> _Member:
+    """Read the published answer of one member. It counts as unknown around a transition that is due."""
     provider = members.seen(reference)
     verdict = verdict_of(provider, reference)
     view = value_of(provider)
@@ -180,7 +182,11 @@ def _member(reference: ScheduleReference, members: Members, now: datetime) -> _M
 
 
 def _unless(seen: Sequence[S], *, exception: bool) -> _Outcome[S]:
-    """Return `exception` if any member answers it; else unknown if any is unknown; else the opposite."""
+    """Evaluate `anyOf` (`exception` is True) or `allOf` (`exception` is False) in three-valued logic.
+
+    The result is `exception` if any member answers it; else unknown if any member is unknown; else the
+    opposite.
+    """
     deciding = tuple(member for member in seen if member.active is exception)
     if deciding:
         return _Outcome(active=exception, by=deciding, enough=True)

@@ -17,9 +17,12 @@ from fivespot.core.provider.nesting import nesting_of, refusal_of
 
 _SECOND: Final = timedelta(seconds=1)
 _FAR: Final = timedelta(days=8)
-"""More than the label `hours-left` promises without an announced end."""
+"""How far to search without an announced end: more than the label `hours-left` ever promises then."""
 _LOOKS: Final = 1000
-"""Answers that one forecast looks up, in some milliseconds: the more providers, the fewer instants."""
+"""The most answers that one forecast looks up, which takes some milliseconds.
+
+The more providers a composite has, the fewer instants are examined.
+"""
 
 
 @attrs.define(eq=False)
@@ -44,9 +47,9 @@ class Forecast:
             shared.predictions = {}
 
     def change(self, logic: Logic, active: bool) -> datetime | None:  # noqa: FBT001 - a value, not a flag
-        """Return the first second whose answer is not `active`; if `back`, since when the answer is `active`.
+        """Return when the answer next changes from `active`; with `back`, when it last changed to `active`.
 
-        None if there is none, or if it is unknown.
+        Return None if there is no such change, or if it is unknown.
         """
         at = self.now
         instants = self._instants(logic)
@@ -87,6 +90,7 @@ class Forecast:
         return at if at != self.now else None
 
     def _instants(self, logic: Logic) -> int:
+        """Return how many instants a search may examine: `_LOOKS` divided by the number of providers."""
         # The limit does not depend on what other forecasts have left in `shared`, nor does the result.
         return _LOOKS // (len(nesting_of(logic.references, self.members).providers) or 1)
 
@@ -103,7 +107,11 @@ class Forecast:
         return known[key]
 
     def _published(self, reference: ScheduleReference, at: datetime) -> Prediction:
-        """Return the published answer up to its transition, the opposite for one second, else unknown."""
+        """Predict a provider's answer at `at` from its published status alone.
+
+        The published answer holds up to its transition, and the opposite for one second beyond that. Any
+        other instant is unknown.
+        """
         verdict = verdict_of(self.members.seen(reference), reference)
         if verdict.active is None:
             return Prediction(active=None)

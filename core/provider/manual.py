@@ -17,7 +17,7 @@ _THEN: Final = {Then.ACTIVE: True, Then.INACTIVE: False, Then.ABSTAIN: None}
 
 @attrs.frozen
 class Manual(Unaided):
-    """The toggle. `until` is a whole second, the first at which `then` applies."""
+    """The logic of a ManualSpotSchedule. `until` is the first whole second at which `then` applies."""
 
     active: bool
     until: datetime | None
@@ -39,6 +39,7 @@ class Manual(Unaided):
         return attrs.evolve(answer, edge=self.until) if answer and forecast.back and ended else answer
 
     def _set(self, active: bool, until: datetime | None, *, changes: bool) -> LogicAnswer:  # noqa: FBT001 - a value
+        """Return the answer `active`, valid up to `until`. `changes` says whether the answer differs then."""
         word = "active" if active else "inactive"
         return LogicAnswer(
             active=active,

@@ -18,7 +18,10 @@ _CYCLE: Final = Nesting(cyclic=True)
 
 
 def nesting_of(references: Sequence[ScheduleReference], members: Members) -> Nesting:
-    """Return the nesting of a provider with these members. A namespace's composites visit each only once."""
+    """Return the depth, the providers and any cycle below a provider with these `references`.
+
+    Results are cached in `members.shared`, so each provider of a namespace is visited only once.
+    """
     known = members.shared.nestings
     entered = set[str]()
     # No recursion: a chain of references may be longer than the stack.
@@ -55,6 +58,7 @@ def _references(reference: ScheduleReference, members: Members) -> Sequence[Sche
 
 
 def _above(references: Sequence[ScheduleReference], known: dict[str, Nesting]) -> Nesting:
+    """Return the Nesting of a provider, computed from the `known` nestings of its members."""
     # A member without a result is still being visited, so it contains this provider.
     below = {reference.label: known.get(reference.label, _CYCLE) for reference in references}
     if any(member.cyclic for member in below.values()):
@@ -67,6 +71,7 @@ def _above(references: Sequence[ScheduleReference], known: dict[str, Nesting]) -
 
 
 def _way_to_cycle(references: Sequence[ScheduleReference], members: Members) -> list[str]:
+    """Return the labels of the providers on a path into a cycle of references, for a message."""
     way: list[str] = []
     for _ in range(_NAMED):
         step = next(member for member in references if members.shared.nestings[member.label].cyclic)

@@ -54,11 +54,11 @@ class QueryLogic:
         )
 
     def predict(self, at: datetime, forecast: Outlook) -> None:
-        """Return None: no spec tells what a query will return."""
+        """Return None, because the result of a query cannot be predicted from the spec."""
 
 
 def truth_of(answer: Any, *, hold_if_empty: bool = False) -> bool:
-    """Return the truth of a query from the decoded JSON that Prometheus answered.
+    """Return whether a query is true, from the decoded JSON response of Prometheus.
 
     Raises:
         QueryError: an error, an incomplete answer, neither true nor false, or no sample with `hold_if_empty`.

@@ -50,14 +50,14 @@ def publish(
     """Return what to publish for a provider now.
 
     Args:
-        logic: of its spec, or the error if the spec is refused.
+        logic: the compiled spec of the provider, or the error if the spec is refused.
         members: the other providers of its namespace.
         generation: `metadata.generation` of the spec that was read.
         stored: the stored status.
         now: the present instant, aware.
         query_history: the results of the logic's query.
-        clock_trusted_from: before this instant the clock must be wrong, and its answer would start or stop
-            machines. None if time is virtual.
+        clock_trusted_from: the earliest plausible time. Before it the clock must be wrong, so there is no
+            answer: a wrong one would start or stop machines. None if time is virtual.
     """
     now = now.replace(microsecond=0)  # metav1.Time has whole seconds
     inputs = Inputs(members=members, query_history=query_history, published=stored.active)

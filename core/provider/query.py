@@ -20,7 +20,7 @@ class Query:
     """A PromQL query of a schedule.
 
     Attributes:
-        text: PromQL.
+        text: the PromQL expression.
         interval: seconds between two attempts.
         hold: seconds for which a changed result must last before it is published.
         own_server: the server that the schedule names itself.

@@ -17,8 +17,8 @@ def needs_access(machine: MachineView, node: NodeView | None, *, created: bool) 
     A closed plain Node counts: the deletion of a namespace may take the Secret before it reaches the machine.
 
     Args:
-        machine: the machine.
-        node: its Node in the cache, if the machine may touch it.
+        machine: the ScheduledMachine.
+        node: the machine's Node from the cache, if the machine may touch it.
         created: whether its CAPI Machine exists. Status may lag.
     """
     return node is not None or created or is_lent(machine.status)

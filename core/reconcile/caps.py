@@ -68,9 +68,10 @@ class UnderWay:
 
 @attrs.frozen
 class _Busy:
-    """A machine with a slot. The slot ends at a monotonic time, because the wall clock may be set back.
+    """A machine that has a slot.
 
-    `until` is the same end by the status; None before there is one.
+    `ends` is when the slot expires, in monotonic time, because the wall clock may be set back. `until` is the
+    same time on the wall clock, from the machine's status; None until status has one.
     """
 
     claim: Claim
@@ -79,7 +80,7 @@ class _Busy:
 
 
 class _StageSlots:
-    """One stage: the machines that ask, that wait, and that have a slot."""
+    """The slots of one stage: the machines that have just asked, that wait, and that have a slot."""
 
     def __init__(self, caps: Caps) -> None:
         self.caps = caps
@@ -101,7 +102,7 @@ class _StageSlots:
         return self.busy.pop(key, None) is not None
 
     def deal(self, now: float, ends: float) -> list[str]:
-        """Grant the free slots. Return the keys of the machines to requeue."""
+        """Expire old slots, and grant free ones until `ends`. Return the keys of machines to requeue."""
         for key in [key for key, busy in self.busy.items() if busy.ends <= now]:
             self.expired[key] = self.busy.pop(key).until
         everybody = {**self.waiting, **self.asking}
@@ -118,7 +119,8 @@ class SlotTable:
     """The machines that have a slot, and those that wait for one. `now` is of the monotonic clock.
 
     Attributes:
-        changed: whether `deal` or `next_expiry` may have a new answer since the last `deal`.
+        changed: whether something has changed since the last `deal`, so that `deal` or `next_expiry` may
+            return another result.
     """
 
     def __init__(self, caps: Mapping[Stage, Caps], policy: Policy) -> None:
@@ -128,9 +130,9 @@ class SlotTable:
         self.changed = False
 
     def ask(self, stage: Stage, machine: MachineView, *, failed: bool = False) -> Slot | None:
-        """Return whether a machine may begin. None: not decided before the next `deal`.
+        """Request a slot for a machine. Return GRANTED, WAITING, or None until the next `deal` decides.
 
-        After a try that `failed`, other machines come first.
+        If the machine's last try has `failed`, other machines come first.
         """
         if (table := self._tables.get(stage)) is None:
             return Slot.GRANTED
@@ -161,7 +163,11 @@ class SlotTable:
                 self.changed = True
 
     def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
-        """Record that a machine begins nothing. Free its slots if status has no stage, or is None: gone."""
+        """Record that a machine needs no new slot.
+
+        Also free the slot that it has if its status shows no join or drain, or if `status` is None because
+        the machine is gone.
+        """
         for table in self._tables.values():
             if status is None or under_way(status, self._policy) is None:
                 self.changed |= table.drop(key)
@@ -174,20 +180,20 @@ class SlotTable:
             self.changed |= table.drop(key)
 
     def deal(self, now: float) -> list[str]:
-        """Grant the free slots. Return the keys of the machines that have a new answer."""
+        """Grant the free slots. Return the keys of the machines to requeue, whose request is now decided."""
         self.changed = False
         # This end counts until the machine's status shows another one.
         ends = now + self._policy.usual_join.total_seconds()
         return [key for table in self._tables.values() for key in table.deal(now, ends)]
 
     def next_expiry(self) -> float | None:
-        """Return when the next slot ends that a machine waits for; None if there is none."""
+        """Return when the next slot expires in a stage that has waiting machines; None if there is none."""
         tables = (table for table in self._tables.values() if table.waiting)
         return min((busy.ends for table in tables for busy in table.busy.values()), default=None)
 
 
 def claim_of(machine: MachineView, *, failed: bool = False) -> Claim:
-    """Return the claim of a machine. `failed`: its last try has failed, even if status does not say so."""
+    """Return a machine's Claim on a slot. `failed` says that its last try failed, even if status does not."""
     meta = machine.metadata
     spec = machine.spec
     claim = Claim(

@@ -29,7 +29,11 @@ class HeartbeatTimer:
     """When the first heartbeat arrived that has ignored these triggers with this setup."""
 
     def measure(self, node: Known[NodeView], monotonic: float) -> HeartbeatAge:
-        """Return the age of the heartbeat, or of an outage. The first pauses while no agent can write."""
+        """Record the Node's present heartbeat, and return for how long it has been unchanged.
+
+        While the Node cannot be read, return the length of that outage instead. The heartbeat does not age
+        during an outage, because the agent may be unable to write.
+        """
         if isinstance(node, Unknown):
             if self._unread_since is None:
                 self._unread_since = monotonic
@@ -56,7 +60,10 @@ class HeartbeatTimer:
         )
 
     def _repeated_for(self, node: NodeView | None, *, arrived: bool) -> timedelta:
-        """Return `HeartbeatAge.repeated_for`. `arrived`: the heartbeat is new in this observation."""
+        """Return for how long new heartbeats have ignored the same triggers (`HeartbeatAge.repeated_for`).
+
+        `arrived` says that the heartbeat is new in this observation.
+        """
         setup = tuple(map(node.annotations.get, _SETUP)) if node else ()
         ignored = ignored_triggers(TRIGGERS, node) if node else ()
         if setup != self._setup:

@@ -37,7 +37,11 @@ def shares_host(one: MachineView, other: MachineView) -> bool:
 
 
 def killed_by(machine: MachineView, known: Iterable[MachineView] = ()) -> str:
-    """Return `Observation.host_killed_by` for a command. If it knows no other machine, the status tells."""
+    """Return the name of another machine with the same host whose kill switch is on; else empty.
+
+    Commands use this for `Observation.host_killed_by`. If `known` has no other machine with this host, the
+    machine's status decides, and the result is a placeholder instead of a name.
+    """
     others = [it for it in known if shares_host(machine, it) and it.metadata.name != machine.metadata.name]
     if others:
         return next((it.metadata.name for it in others if it.intent.kill_switch), "")
@@ -48,18 +52,18 @@ def killed_by(machine: MachineView, known: Iterable[MachineView] = ()) -> str:
 
 
 class Sharing(Generic[T]):
-    """Finds keys that share a thing although each should have its own."""
+    """A two-way index of keys and values, to find keys that share a value, such as machines with one host."""
 
     def __init__(self) -> None:
         self._thing: dict[str, T] = {}
         self._keys: dict[T, list[str]] = {}
 
     def get(self, key: str) -> T | None:
-        """Return the thing of a key."""
+        """Return the value of a key; None if it has none."""
         return self._thing.get(key)
 
     def put(self, key: str, thing: T | None) -> tuple[str, ...]:
-        """Set the thing of a key; None removes it. Return the keys for which `other` may have changed."""
+        """Set the value of a key; None removes it. Return the keys for which `other` may have changed."""
         before = self._thing.pop(key, None)
         if thing is not None:
             self._thing[key] = thing
@@ -79,21 +83,21 @@ class Sharing(Generic[T]):
         return tuple(changed)
 
     def having(self, thing: T | None) -> Sequence[str]:
-        """Return the keys with this thing, in order."""
+        """Return the keys with this value, sorted."""
         return self._keys.get(thing, ()) if thing is not None else ()
 
     def other(self, key: str) -> str:
-        """Return the first other key with the same thing; empty if there is none."""
+        """Return the first other key with the same value; empty if there is none."""
         return next(self.others(key), "")
 
     def others(self, key: str) -> Iterator[str]:
-        """Yield the other keys with the same thing, in order."""
+        """Yield the other keys with the same value, sorted."""
         if (thing := self._thing.get(key)) is not None:
             yield from (other for other in self._keys[thing] if other != key)
 
 
 class Hosts:
-    """The hosts of all machines. No method awaits, so two workers cannot both get a host.
+    """Tracks which machine uses which host. No method awaits, so two workers cannot both reserve a host.
 
     Args:
         views: the machines by their keys.
@@ -147,13 +151,19 @@ class Hosts:
         return next((self._views.get(other) for other in killed if other != key), None)
 
     def with_kill_switch(self, view: MachineView) -> MachineView:
-        """Return a machine with the kill switch of its host, for the estimates that precede a decision."""
+        """Return the view with its kill switch on if another machine with the same host has it on.
+
+        This is for the estimates that precede a decision.
+        """
         if self.other_with_kill_switch(view.metadata.key) is None:
             return view
         return attrs.evolve(view, intent=attrs.evolve(view.intent, kill_switch=True))
 
     def claim(self, key: str) -> str:
-        """Reserve the host for a create. If it is taken, return why, and requeue this key on a change."""
+        """Reserve the machine's host before a create. Return why the host is taken; empty on success.
+
+        If the host is taken, this machine is requeued when that changes.
+        """
         self._index(key)
         for other in self._sharing.others(key):
             if use := self._use(other):
@@ -164,7 +174,10 @@ class Hosts:
         return ""
 
     def release(self, key: str) -> None:
-        """End the reservation of a machine that creates nothing now. A CAPI Machine keeps the host."""
+        """End the reservation of a machine that creates nothing now.
+
+        The host still counts as taken while the machine's CAPI Machine exists.
+        """
         self._creating.discard(key)
         self._wake(key)
 
@@ -187,10 +200,12 @@ class Hosts:
             self._enqueue([other for other in affected if other != key])
 
     def _use(self, key: str) -> str:
+        """Return why this machine keeps other machines off its host, as a message; empty if it does not."""
         if (view := self._views.get(key)) is None or (host := self._sharing.get(key)) is None:
             return ""
         return use_of_host(view, host[1], created=key in self._creating or self._exists(view))
 
     def _wake(self, key: str) -> None:
+        """Requeue the machines that wait for this machine's host, if the reason to wait has changed."""
         if key in self._waiting and set(self._waiting[key].values()) != {self._use(key)}:
             self._enqueue(self._waiting.pop(key))

@@ -32,7 +32,7 @@ class Recording(NamedTuple):
     """How a process keeps `status.record`.
 
     Attributes:
-        is_on: as `Observation.keeps_record`.
+        is_on: True updates the record, False removes it, and None copies the stored one.
         led_until: when the previous leader last renewed its Lease; None without an election.
     """
 
@@ -49,17 +49,19 @@ class Memory:
 
     Attributes:
         evicted: uids of pods that were evicted or deleted, while the cache still lists them.
-        forced, forcing: those that were deleted at once, and those that the last decision deletes so.
+        forced, forcing: uids of pods that were deleted with a short grace period, and of those that the last
+            decision deletes in that way.
         pods_since: when each pod that has to go was first seen, by its uid and whether it skips drains.
         tries: reconciles in a row in which an eviction was refused.
         stale_since: when the provider's answer was first seen to be about an older spec.
-        provider_id: that of our last CAPI Machine.
+        provider_id: the provider id of our last CAPI Machine.
         owner_waits_since: when the kill switch or a reclaim was first seen with a Node.
-        stops_work: whether the head start of the removal is over (`node/stop_work.py`).
-        return_deadline, late_at: those of the last decision.
+        stops_work: whether the removal has had its head start, so that `Reconciler.stop_work` now deletes the
+            pods (`node/stop_work.py`).
+        return_deadline, late_at: `status.returnDeadline` and `late_at` of the last decision.
         spec_check: the last dry run, until status has it.
-        confirmed_at: when this process first found the stored status right.
-        ready_changed_at: that of the Node, until `confirmed_at`.
+        confirmed_at: when this process first found that the stored status was correct.
+        ready_changed_at: the last transition of the Node's condition `Ready`, as seen up to `confirmed_at`.
     """
 
     failure: Failure | None = None
@@ -88,7 +90,7 @@ class Memory:
     heartbeat: HeartbeatTimer = attrs.Factory(HeartbeatTimer)
 
     def waits_until(self, timeout: float, now: float, *, pending: bool) -> float | None:
-        """Return until when to wait for first answers that are `pending`; None to decide now."""
+        """Return until when to wait for watches that have not synced yet (`pending`); None to decide now."""
         if not pending:
             self.waiting_since = None
             return None
@@ -97,7 +99,10 @@ class Memory:
         return until if (until := self.waiting_since + timeout) > now else None
 
     def head_start_until(self, now: float, *, owner_waits: bool) -> float | None:
-        """Return until when to leave the pods to the removal; None if there is no wait. Set `stops_work`."""
+        """Return until when `Reconciler.stop_work` leaves the pods to the normal removal; None for no wait.
+
+        This also sets `stops_work`, which is true once that wait is over.
+        """
         if not owner_waits:
             self.owner_waits_since = None
             self.stops_work = False
@@ -112,7 +117,7 @@ class Memory:
     def recall(
         self, obs: Observation, now: datetime, monotonic: float, recording: Recording = _NO_RECORDING
     ) -> Observation:
-        """Remember what only this observation may show. Return it together with all that is remembered."""
+        """Update the memory from a new observation, and return the observation with the remembered fields."""
         capi = value_of(obs.capi_machine)
         if capi is not None and is_ours(capi.metadata, obs.machine.metadata, None):
             self.provider_id = capi.provider_id or self.provider_id
@@ -142,14 +147,20 @@ class Memory:
         )
 
     def decided(self, decision: Decision) -> None:
-        """Keep when the host is due back, because the write of the status may fail."""
+        """Remember from a decision when the host is due back, and which pods it deletes at once.
+
+        The time is kept in memory because the write of the status may fail.
+        """
         self.return_deadline = decision.status.return_deadline
         self.late_at = decision.late_at
         deleted = [it.uid for it in actions_in(decision.groups) if _is_short_deletion(it)]
         self.forcing = frozenset(deleted) if deleted else _NO_PODS
 
     def _unseen(self, obs: Observation, recording: Recording) -> Unseen | None:
-        """Return the time before this process led, until it has written the status."""
+        """Return the period without a controller before this process became leader.
+
+        Return None once this process has written the status, or if it keeps no record.
+        """
         if not recording.is_on or self.status_written_at is not None:
             return None
         if self.confirmed_at is None and (node := value_of(obs.node)) is not None:
@@ -157,12 +168,12 @@ class Memory:
         return Unseen(recording.led_until, self.confirmed_at, self.ready_changed_at)
 
     def confirm(self, now: datetime, *, is_right: bool) -> None:
-        """Keep when the stored status first needed neither a write nor an action."""
+        """Record the first time at which the stored status `is_right`: it needed no write and no action."""
         if is_right and self.confirmed_at is None:
             self.confirmed_at = now
 
     def remember(self, outcome: Outcome, now: datetime) -> bool:
-        """Keep an outcome for the next observation. Return whether it calls for another reconcile at once."""
+        """Store the outcome of the actions for the next observation. Return whether to requeue at once."""
         failed = outcome.failed
         before = self.failure
         blocked = tuple(sorted(outcome.blocked, key=lambda entry: entry.uid))
@@ -183,12 +194,16 @@ class Memory:
         return changed or bool(outcome.evicted) or (before is not None and self.failure is None)
 
     def must_resend(self, status: ScheduledMachineStatus, now: datetime) -> bool:
-        """Whether to write an unchanged status: only the answer shows if the server stores all of it now."""
+        """Whether to write an unchanged status again, because the API server has dropped fields of it.
+
+        Only the response to a write shows whether the server stores all fields now.
+        """
         if self.status_written_at is None:
             return condition(status.conditions, reasons.STATUS_STORED) is not None
         return (retry_at := self._status_retry_at()) is not None and retry_at <= now
 
     def _status_retry_at(self) -> datetime | None:
+        """Return when to retry a status write of which the API server dropped fields; else None."""
         if self.pruned is None or self.status_written_at is None:
             self.pruned_since = None
             return None
@@ -215,7 +230,10 @@ class Memory:
         return tuple(times)
 
     def _clock_set_by(self, now: datetime, monotonic: float, *, removing: bool) -> timedelta:
-        """Return how far the wall clock was set during this removal. A time server's steering is 0."""
+        """Return how far the wall clock has jumped during this removal.
+
+        A shift below `STEERING`, as from a time server that slews the clock, counts as 0.
+        """
         if not removing:
             self.clock_origin = None
             return timedelta()
@@ -244,13 +262,17 @@ class Memory:
         return Present(tuple([self._as_ended(pod) if pod.uid in self.evicted else pod for pod in pods.value]))
 
     def _as_ended(self, pod: PodView) -> PodView:
+        """Return the pod as the cache will show it once the watch reports our eviction or deletion."""
         if pod.uid not in self.forced:
             return attrs.evolve(pod, deleting=True)
         # Only a first deletion forces a pod.
         return attrs.evolve(pod, deleting=True, forced=pod.forced or not pod.deleting, shortened=True)
 
     def _ages(self, obs: Observation, now: datetime, monotonic: float) -> Mapping[str, timedelta]:
-        """Return `Observation.pod_ages`. The time of a pod begins again if its label stops to spare it."""
+        """Return for how long each pod that has to go has been seen, by uid, for `Observation.pod_ages`.
+
+        The age of a pod restarts if it gains or loses the label that skips drains.
+        """
         if isinstance(obs.pods, Unknown):
             return {}
         before = self.pods_since or {}

@@ -11,7 +11,7 @@ from fivespot.core.names import RECLAIM_HOLD
 
 
 def step_of(action: act.Action) -> tuple[StepKind, str]:  # noqa: C901, PLR0912 - a table
-    """Return what an action tries: for decisions, and in words that follow `could not`."""
+    """Return the StepKind of an action, and its description to follow `could not` in a message."""
     match action:
         case act.Create():
             return StepKind.CREATE, f"create {action.role.value}"

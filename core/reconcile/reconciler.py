@@ -47,14 +47,15 @@ class Reconciler:
     """Reconciles any machine.
 
     Attributes:
-        check_later: has `check_spec` called for a key when no other work waits.
+        check_later: schedules a call of `check_spec` for a key, at a time when no other work waits.
         created: called with the key of a machine whose objects were just created.
-        reports_later: returns whether the first report of such a machine waits. It is enqueued again then.
+        reports_later: returns whether to postpone the first status write of such a machine. If so, the
+            machine is enqueued again later.
         dirty: returns whether another reconcile of a key follows at once.
         fleet_size: returns the number of machines.
-        urgent: whether a person waits for the machines that it gets.
-        recording: whether to keep the records. A simulation leaves them as they are.
-        decide: a wrapper here sees every observation and decision.
+        urgent: whether this reconciler handles the machines for which a person waits.
+        recording: whether to update `status.record`. A simulation leaves the records as they are.
+        decide: the decision function. Pass a wrapper to see every observation and decision.
     """
 
     observer: Observer
@@ -75,7 +76,7 @@ class Reconciler:
     decide: Callable[[Observation, datetime, Policy], Decision] = decide
 
     async def reconcile(self, key: str, view: MachineView, memory: Memory) -> Result:
-        """Take the next step of a machine."""
+        """Reconcile a machine once: observe, decide, write the status and perform the actions."""
         pending = self.observer.follow(view, memory)
         timeout = URGENT_TIMEOUT if self.urgent else sync_timeout(self.fleet_size())
         if (until := memory.waits_until(timeout, self.clock.monotonic(), pending=pending)) is not None:
@@ -122,7 +123,10 @@ class Reconciler:
         return result
 
     async def stop_work(self, view: MachineView, memory: Memory) -> Result:
-        """Stop the work on a host whose owner waits. This runs beside `reconcile`, and needs no status."""
+        """Cordon the Node and delete its pods if the owner waits for the host.
+
+        This runs concurrently with `reconcile`, and needs no stored status.
+        """
         way = way_of(view)
         context = way.context_of(self._observe(view, memory), self.clock.now(), self.policy)
         if way.needs_proof(context):
@@ -147,7 +151,10 @@ class Reconciler:
         return result if outcome.failed is None else result.failed(outcome.failed)
 
     async def check_spec(self, view: MachineView, memory: Memory) -> None:
-        """Make the dry run of a machine for its next reconcile, unless a creation has needed it meanwhile."""
+        """Dry-run the machine's spec if that is due, and keep the result in `memory` for the next reconcile.
+
+        Nothing is done if a create has already made the dry run meanwhile.
+        """
         obs = self._observe(view, memory)
         now = self.clock.now()
         if (due := next_check(obs, current_check(obs, None), now)) is not None and due <= now:
@@ -162,7 +169,7 @@ class Reconciler:
         return outcome
 
     def _count_answer(self, view: MachineView, decision: Decision) -> tuple[float, ...]:
-        """Count the read of the provider's answer. Return when to count again."""
+        """Count the read of the provider's answer in the metrics. Return when to requeue and count again."""
         spot = decision.status.spot_schedule
         if self.metrics is None or spot is None or not needs_provider(decision.status.conditions):
             return ()
@@ -178,7 +185,10 @@ class Reconciler:
         return attrs.evolve(obs, host_killed_by=other.metadata.name, host_killed_at=other.edited_at)
 
     async def _report(self, view: MachineView, decision: Decision, memory: Memory, result: Result) -> Result:
-        """Write the status after the actions. If that fails, their result keeps its times and its error."""
+        """Write the status after the actions, and return `result` updated with the outcome of that write.
+
+        If the write fails, `result` keeps its requeue times, and its own error if it has one.
+        """
         try:
             stored = await self.writer.write(view, decision, memory)
         except RequestFailed as error:
@@ -207,7 +217,11 @@ class Reconciler:
     def _capped(
         self, view: MachineView, obs: Observation, decision: Decision, now: datetime
     ) -> Decision | None:
-        """Return the decision, or one that waits for the host or a slot. None: no answer about the slot."""
+        """Apply the host reservation and the concurrency caps to a decision that begins a join or a drain.
+
+        Return the decision, or a new one that waits for the host or for a slot. Return None while the request
+        for a slot is not decided.
+        """
         stage = begins(view.status, decision)
         if stage is not Stage.PROVISIONING:
             self.hosts.release(view.metadata.key)

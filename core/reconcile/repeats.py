@@ -20,14 +20,14 @@ _LONGEST_IF_URGENT: Final = 1.0
 _FORGOTTEN: Final = 5 * _LONGEST
 """Seconds after which a write does not count any more."""
 _CALM: Final = 20.0
-"""Seconds for which a write has to last before its report ends."""
+"""Seconds for which a write must not be undone before we stop reporting the conflict."""
 _KINDS: Final = ("taint", "cordon", "annotation", "label")
 """The most important first."""
 
 NodeWrite: TypeAlias = (
     act.Cordon | act.Uncordon | act.SetTaints | act.SetLabels | act.LabelNode | act.ChangeNode
 )
-"""The actions that may have to wait. Those on pods never do."""
+"""The actions on a Node that this back-off may delay. Actions on pods are never delayed."""
 Key: TypeAlias = tuple[str, str]
 """A part of a Node, by kind and name, such as `("label", "a")`."""
 Changes: TypeAlias = Mapping[Key, str | None]
@@ -92,10 +92,11 @@ def _values(taints: Iterable[FoundTaint]) -> dict[str, str]:
 
 @attrs.define
 class NodeHistory:
-    """The writes of one machine to the Node with this uid.
+    """The writes of one machine to the Node with this uid, to detect those that another program undoes.
 
-    A change is undone if it sets the value that we wrote last. So a loan that begins and ends undoes nothing.
-    A reclaim or the kill switch makes a write `urgent`: it is counted anew, and waits for at most a second.
+    A change counts as undone if we have to write the same value that we wrote last. So the writes of a loan
+    that begins and ends do not count. A reclaim or the kill switch makes a write `urgent`: it has its own
+    count, and waits for at most a second.
     """
 
     uid: str
@@ -106,7 +107,10 @@ class NodeHistory:
     _report_until: float = attrs.field(init=False, default=-math.inf)
 
     def waits_until(self, action: NodeWrite, changes: Changes, now: float, *, urgent: bool) -> float | None:
-        """Return until when an action has to wait, and begin to report that; None to perform it now."""
+        """Return until when to delay an action whose changes keep being undone; None to perform it now.
+
+        A delay also starts or extends the failure that `report` returns.
+        """
         keys = _purpose(changes)
         longest = _LONGEST_IF_URGENT if urgent else _LONGEST
         if not keys or not all(self._is_undone(key, changes) for key in keys):
@@ -130,7 +134,10 @@ class NodeHistory:
         self._written |= changes
 
     def report(self, now: float, *, urgent: bool) -> tuple[StepFailed, float] | None:
-        """Return the failure to report, and until when. It outlasts each repeat, or status would flap."""
+        """Return the failure that reports undone writes, and until when it applies; None without one.
+
+        The failure lasts beyond each repeated write. Otherwise the status would flap.
+        """
         if self._report is None or now >= self._report_until or urgent is not self._report_is_urgent:
             return None
         return self._report, self._report_until
@@ -140,7 +147,10 @@ class NodeHistory:
 
 
 def _purpose(changes: Changes) -> list[Key]:
-    """Return the changes that decide whether a patch waits. An undone label must not keep a Node open."""
+    """Return the keys of the most important kind in a patch, by `_KINDS`. Only they decide if it is delayed.
+
+    So an undone label cannot delay the taint that closes a Node.
+    """
     first = min((kind for kind, _ in changes), key=_KINDS.index, default=None)
     return sorted(key for key in changes if key[0] == first)
 

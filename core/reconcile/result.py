@@ -25,7 +25,7 @@ class Result:
 
     Attributes:
         again: whether the next reconcile is due at once.
-        at: instants of the wall clock, and readings of the monotonic clock.
+        at: the times to requeue, as instants of the wall clock or readings of the monotonic clock.
         error: why it has failed.
         retry_after: the shortest back-off in seconds, if a server has asked for one.
     """

@@ -40,12 +40,12 @@ def urgency_of(
     """Return how urgent a machine is.
 
     Args:
-        machine: the machine.
-        node: its Node, which may have a reclaim request.
+        machine: the ScheduledMachine.
+        node: the machine's Node, which may have a reclaim request.
         changed: whether there is a known change.
         created: whether its CAPI Machine exists.
         released: whether Cluster API is freeing the host, so that only the clean-up is left.
-        provider: its provider.
+        provider: the schedule that the machine refers to.
     """
     status = machine.status
     intent = machine.intent
@@ -66,7 +66,10 @@ def urgency_of(
 
 
 def _may_have_to_leave(machine: MachineView, provider: ProviderView | None) -> bool:
-    """Whether the spec, an override or the provider says no. This estimate only orders the queue."""
+    """Whether the spec, an override or the provider suggests that the machine is not wanted.
+
+    This is only an estimate to order the queue.
+    """
     override = override_of(machine.metadata.annotations)
     return (
         not machine.intent.enabled
@@ -89,19 +92,19 @@ URGENT_TIMEOUT: Final = 3.0
 
 
 BORROWER_WRITE_TIMEOUT: Final = 0.15
-"""Seconds to wait for a write that only borrowers need: the mark of a pod, or the labels of a Node."""
+"""Seconds to wait for a write that only borrowers need: a pod's DisruptionTarget, or a Node's labels."""
 _LEAST_SYNC_TIMEOUT: Final = 5.0
 _SYNC_TIMEOUT_PER_MACHINE: Final = 0.01
 
 
 def sync_timeout(machines: int) -> float:
-    """Return the seconds to wait for the first answer of a watch or a child cluster, in a fleet of this size.
+    """Return the seconds to wait for a watch or a child cluster to sync, in a fleet of this size.
 
-    A decision without it reports a fault. The first lists of 10,000 machines take half a minute.
+    After that time, the decision reports a fault. The first lists of 10,000 machines take half a minute.
     """
     return max(_LEAST_SYNC_TIMEOUT, machines * _SYNC_TIMEOUT_PER_MACHINE)
 
 
 def leaves_without_drain(capi: CapiMachineView) -> bool:
-    """Whether Cluster API is freeing the host at once."""
+    """Whether the Machine is being deleted with the annotation that makes Cluster API skip the drain."""
     return capi.metadata.deleting and EXCLUDE_NODE_DRAINING in capi.metadata.annotations

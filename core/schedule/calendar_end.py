@@ -26,8 +26,8 @@ class CalendarEnd:
     """The end of a calendar.
 
     Attributes:
-        field: path of the field that has it.
-        last_day: in the zone of the schedule.
+        field: the path of the field that sets the end.
+        last_day: the last date that the calendar covers, in the zone of the schedule.
         timestamp: Unix seconds at the end of that day.
     """
 
@@ -45,7 +45,7 @@ class CalendarEnd:
 
 
 def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
-    """Return the earlier of `validThrough` and the last day that `5spot calendar` read; None without both.
+    """Return the earlier of `validThrough` and the last day that `5spot calendar` read; None if neither.
 
     Args:
         schedule: a whole object with a valid spec.
@@ -67,7 +67,10 @@ def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
 
 
 def missing_holidays(holidays: Sequence[str], now: datetime) -> str | None:
-    """Return advice if the guessed end, the year of the last holiday, is over or ends within `NOTICE`."""
+    """Return advice if the year of the last holiday is over or ends within `NOTICE`; else None.
+
+    The end of that year is our guess at the end of the calendar.
+    """
     year = max((int(text.rpartition("/")[2][:4]) for text in holidays), default=None)
     if year is None or date(year, 12, 31) - now.date() >= NOTICE:
         return None

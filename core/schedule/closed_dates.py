@@ -33,6 +33,7 @@ def dates_still_open(spec: ScheduleSpec, line: Line, today: int | None) -> Itera
 
 
 def _holidays(spec: ScheduleSpec) -> Iterator[tuple[str, str, Days, tuple[int, int]]]:
+    """Yield field, value, day and closed seconds for both ends of each holiday that no override replaces."""
     reopened = [
         days_of(text) for entry in spec.overrides if entry.windows is not None for text in entry.dates
     ]
@@ -44,6 +45,7 @@ def _holidays(spec: ScheduleSpec) -> Iterator[tuple[str, str, Days, tuple[int, i
 
 
 def _overrides(spec: ScheduleSpec) -> Iterator[tuple[str, str, Days, tuple[int, int]]]:
+    """Yield field, value, days and closed seconds for each part of a day that an override closes."""
     for index, entry in enumerate(spec.overrides):
         closed = [_WHOLE_DAY] if entry.windows == () else []
         closed += [(0, grammar.seconds(entry.open))] if entry.open is not None else []

@@ -36,7 +36,10 @@ class Span:
 
 @frozen
 class Border:
-    """A few days of the line. `edges` lie strictly inside; `opening` is the state before the first edge."""
+    """The precomputed days around the boundary of two spans.
+
+    `edges` are the changes of state strictly inside these days. `opening` is the state before the first edge.
+    """
 
     edges: tuple[int, ...]
     opening: bool
@@ -57,10 +60,10 @@ class Border:
 
 
 class Dated:
-    """A sequence of pieces. Piece `i` covers the local times from `starts[i]` up to `starts[i + 1]`.
+    """The Line of a schedule with special dates, stored as a sequence of weeks and borders.
 
-    The spans ascend from BEGINNING, so the first piece has no beginning. A border is built when a search
-    first reaches it, and kept.
+    Piece `i` covers the local times from `starts[i]` up to `starts[i + 1]`. The spans ascend from BEGINNING,
+    so the first piece has no beginning. A border is built when a search first reaches it, and then cached.
     """
 
     __slots__ = ("_firsts", "_pieces", "_spans", "_starts")
@@ -133,12 +136,13 @@ class Dated:
         self._pieces.append(piece)
 
     def _cut(self, end: int) -> None:
-        """Divide the last border, which ends at the day `end`, since a long one takes long to build."""
+        """Split the last border, which ends at the day `end`, because a long one is slow to build."""
         if self._pieces and self._pieces[-1] is None:
             for day in range(self._starts[-1] // DAY + _LONGEST_BORDER, end, _LONGEST_BORDER):
                 self._add(day, None)
 
     def _piece(self, index: int) -> Week | Border:
+        """Return the piece with this index. A border is built at its first use."""
         piece = self._pieces[index]
         if piece is None:
             piece = self._pieces[index] = self._border(

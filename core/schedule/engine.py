@@ -41,7 +41,9 @@ class Interval:
 # Without slots, because the caches are no fields: they are not compared, copied or pickled.
 @attrs.define(slots=False, unsafe_hash=True, on_setattr=attrs.setters.NO_OP)
 class Schedule:
-    """The answers of one spec. Only a cache of the last answer changes.
+    """A compiled schedule: tells whether it is active at a time, and when that changes.
+
+    It is immutable, except for a cache of the last answer.
 
     Times are aware datetimes of any zone; a naive one raises TypeError. Edges are whole seconds, so fractions
     are dropped. Results are UTC datetimes. Methods that end in `_s` take and return UTC seconds instead.
@@ -75,7 +77,7 @@ class Schedule:
         return transition if start <= at < end else self._enter(at)[3]
 
     def prev_transition(self, at: datetime) -> datetime | None:
-        """Return the second since which the answer has been that at `at`; None if since before the year 1."""
+        """Return the last change of the answer at or before `at`; None if there is none since the year 1."""
         return _instant(self.prev_transition_s(_seconds(at)))
 
     def next_open(self, at: datetime) -> datetime | None:
@@ -133,6 +135,7 @@ class Schedule:
             state = not state
 
     def _next_into(self, at: datetime, *, wanted: bool) -> datetime | None:
+        """Return the first transition after `at` at which the answer becomes `wanted`; None without one."""
         second = _seconds(at)
         transition = self.next_transition_s(second)
         if transition is not None and self.active_s(second) == wanted:
@@ -140,6 +143,7 @@ class Schedule:
         return _instant(transition)
 
     def _enter(self, at: datetime) -> tuple[datetime, datetime, bool, datetime | None]:
+        """Cache and return `(start, end, state, next transition)` around `at`, as datetimes."""
         second = _seconds(at)
         run = self._run
         start, _, state, transition = run if run[0] <= second < run[1] else self._state_at(second)
@@ -153,6 +157,7 @@ class Schedule:
         return self._door
 
     def _state_at(self, second: int) -> tuple[int, int, bool, int | None]:
+        """Cache and return `(start, end, state, next transition)` around `second`, in seconds."""
         cut, _, offset = self._offsets.at(second)
         state = self._line.state(second + offset)
         # The cached range begins at the last edge or cut. Only prev_transition searches further back.

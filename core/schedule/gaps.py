@@ -32,7 +32,7 @@ def short_gaps(spec: ScheduleSpec, line: Line) -> list[tuple[str, str, str]]:
 
 
 def gap_effect(seconds: float) -> str:
-    """Return what a gap does, for a message."""
+    """Return the part of a message that says what a gap of this length causes."""
     return (
         f"inactive for only {counted(int(seconds // 60), 'minute')}, "
         "so machines are removed and created again"
@@ -52,7 +52,10 @@ def _gaps(line: Line, local: int, end: int) -> Iterator[tuple[int, int]]:
 
 
 def _advice(spec: ScheduleSpec, closes: int, opens: int) -> tuple[str, str, str]:
-    """Advise on the field that ends a window at `closes`, or else on the one that starts the next window."""
+    """Return field, value and advice for the gap between the local times `closes` and `opens`.
+
+    The field is the one that ends a window at `closes`, or else the one that starts the next window.
+    """
     effect = f"from {format_clock(closes)} the schedule is {gap_effect(opens - closes)}"
     day = closes // DAY
     parts = list(chain.from_iterable(_parts(spec, near) for near in (day, day - 1, day + 1)))
@@ -70,7 +73,10 @@ def _advice(spec: ScheduleSpec, closes: int, opens: int) -> tuple[str, str, str]
 
 
 def _parts(spec: ScheduleSpec, day: int) -> Iterator[tuple[str, str, int, int]]:
-    """Yield a date's windows, and its override's bounds: the fields and local times of start and end."""
+    """Yield `(start field, end field, start, end)` for each window of a date, and for its override's limits.
+
+    Start and end are local times.
+    """
     windows = {
         f"windows[{index}]": segment_of(window)
         for index, window in enumerate(spec.windows or ())

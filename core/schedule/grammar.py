@@ -35,6 +35,7 @@ def seconds(clock: str) -> int:
 
 
 def _named(entries: Iterable[str], read: Callable[[str], int], count: int) -> frozenset[int]:
+    """Return all numbers in the ranges of these entries. A range wraps around at `count`."""
     return frozenset(
         (first + step) % count
         for entry in entries

@@ -79,6 +79,7 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
 
 
 def _timezone(spec: ScheduleSpec) -> Iterator[Advice]:
+    """Yield advice about a zone name that is misleading or deprecated."""
     name = spec.timezone
     preferred = zones.canonical(name)
     if fixed := re.fullmatch("Etc/GMT([+-][1-9][0-9]?)", name):
@@ -101,6 +102,7 @@ def _timezone(spec: ScheduleSpec) -> Iterator[Advice]:
 
 
 def _hours(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
+    """Yield advice about ranges in `hoursOfDay` that include their last hour, or wrap past midnight."""
     if checked.windows is not None:
         return
     if isinstance(checked, TimeBasedSpec):
@@ -127,6 +129,7 @@ def _hours(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
 
 
 def _windows(spec: Mapping[str, Any]) -> Iterator[Advice]:
+    """Yield advice about windows whose end equals their start."""
     listed = [("windows", spec.get("windows", ()))]
     for index, override in enumerate(spec.get("overrides", ())):
         listed.append((f"overrides[{index}].windows", override.get("windows", ())))
@@ -138,6 +141,7 @@ def _windows(spec: Mapping[str, Any]) -> Iterator[Advice]:
 
 
 def _beside_windows(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
+    """Yield advice about fields that are ignored because `windows` is set."""
     if checked.windows is None:
         return
     for name in ("daysOfWeek", "hoursOfDay", "sessions"):
@@ -154,6 +158,7 @@ def _beside_windows(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[
 
 
 def _early_closes(spec: Mapping[str, Any]) -> Iterator[Advice]:
+    """Yield advice about dates that occur twice in `earlyCloses`."""
     first: dict[str, int] = {}
     for index, close in enumerate(spec.get("earlyCloses", ())):
         day = close["date"]
@@ -167,6 +172,7 @@ def _early_closes(spec: Mapping[str, Any]) -> Iterator[Advice]:
 
 
 def _overrides(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
+    """Yield advice about overrides that change nothing, close their dates, or fail to reopen a holiday."""
     holidays = [days_of(holiday) for holiday in checked.holidays]
     for index, override in enumerate(checked.overrides):
         field = f"overrides[{index}]"
@@ -191,6 +197,7 @@ def _overrides(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advic
 
 
 def _never(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[Advice]:
+    """Yield advice if the schedule is never active, or never again after `at`."""
     if isinstance(checked, TimeBasedSpec) and not checked.enabled:
         yield Advice("enabled", checked.enabled, "never active, because this is false")
         return
@@ -206,6 +213,7 @@ def _never(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[A
 
 
 def _folds(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[Advice]:
+    """Yield advice about transitions in the next two years that occur twice, because the clock goes back."""
     if at is None:
         return
     stretches = offsets(checked.timezone)

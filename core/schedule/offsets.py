@@ -46,6 +46,10 @@ class Offsets:
         return starts[index], starts[index + 1], offsets[index]
 
     def _read(self, start: int) -> tuple[list[int], list[int]]:
+        """Return the start times and the offsets of the ranges in the block that begins at `start`.
+
+        The list of start times has one more entry: the end of the block.
+        """
         offset = self._offset(start)
         starts = [start]
         offsets = [offset]

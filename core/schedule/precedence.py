@@ -86,6 +86,7 @@ def segment_of(window: OverrideWindow) -> tuple[int, int]:
 
 
 def _hours(entries: Iterable[str]) -> Segments:
+    """Return the segments, in seconds after midnight, of `hoursOfDay` entries such as `9-17`."""
     edges = edges_of((hour * _HOUR, (hour + 1) * _HOUR) for hour in grammar.hours(entries))
     return tuple(zip(edges[::2], edges[1::2], strict=True))
 
@@ -124,6 +125,7 @@ def _changes(special: Iterable[Days]) -> list[int]:
 
 
 def _spans(changes: Iterable[int], week_on: Callable[[int], Week]) -> list[Span]:
+    """Return a Span for each date in `changes` on which a different week begins to apply."""
     spans: list[Span] = []
     for first in changes:
         week = week_on(first)

@@ -10,7 +10,7 @@ _NAMED: Final = 5
 
 
 def reopened_holidays(spec: ScheduleSpec, within: Days) -> Iterator[tuple[str, str, str]]:
-    """Yield field, value and advice for each entry of `holidays` with such a date among these days."""
+    """Yield field, value and advice for each holiday that an override reopens on a day in `within`."""
     opened = sorted(days_of(text) for entry in spec.overrides if entry.windows for text in entry.dates)
     for index, text in enumerate(spec.holidays):
         holiday = _common(days_of(text), within)

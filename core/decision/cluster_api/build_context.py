@@ -82,12 +82,14 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
 def _without_unserved(
     known: "Known[T]", recorded: ObjectReference | None, capi: Known[CapiMachineView] | None, *, up: bool
 ) -> "Known[T]":
-    """Return `known`, or absent if its kind is not served and no such object can exist.
+    """Return `known`, but turn Unknown into Absent if its kind is not served and no such object can exist.
 
     Args:
         known: what was read of the object.
-        recorded: the object in status. Without one, nothing was created, and a removal need not wait.
-        capi: its Machine. Cluster API removes a Machine after its infrastructure and bootstrap object.
+        recorded: the reference to the object in status. Without one, nothing was created, and a removal need
+            not wait.
+        capi: the CAPI Machine of the object. Cluster API removes a Machine after its infrastructure and
+            bootstrap object.
         up: whether the machine is wanted. Then the server has to serve its kinds.
     """
     if not isinstance(known, Unknown) or known.served:
@@ -98,6 +100,7 @@ def _without_unserved(
 
 
 def _paused_by(machine: MachineView, capi: CapiMachineView | None, cluster: ClusterView | None) -> str | None:
+    """Return what pauses the machine, as text for a message; None if it is not paused."""
     if PAUSED in machine.metadata.annotations:
         return PAUSED_ITSELF
     if capi is not None and PAUSED in capi.metadata.annotations:
@@ -110,9 +113,10 @@ def _paused_by(machine: MachineView, capi: CapiMachineView | None, cluster: Clus
 def _begun(
     status: ScheduledMachineStatus, capi: CapiMachineView | None, *dependents: DependentView | None
 ) -> bool:
-    """Whether a create has begun that status does not record yet, and no removal since.
+    """Whether objects of the machine were created that status does not record yet, and no removal began.
 
-    Objects that an override created do not count: they say nothing about the provider.
+    Objects that were created because of an override do not count: they do not show that the provider's answer
+    was active.
     """
     if not may_lack_record(status):
         return False

@@ -16,11 +16,14 @@ from fivespot.core.protocol.request import Request
 
 @attrs.define(kw_only=True, eq=False)
 class CapiContext(ReconcileContext):
-    """The context. `node` has our Machine's provider id; `joined` may only name the machine so far.
+    """The context of a reconcile for a machine that is lent through Cluster API.
+
+    `node` is the Node with our Machine's provider id. `joined` may also be a Node that has no provider id
+    yet, and names this machine in a label or an annotation.
 
     Attributes:
         capi, bootstrap, infrastructure: our objects. An object of that name that is not ours is absent.
-        stale: the request, if it was meant for the previous Machine.
+        stale: the reclaim request on the Node, if it was meant for the previous Machine.
         foreign: the roles of objects that are not ours.
         cluster: the Cluster; None if it does not exist or could not be read.
         spec_check, check_at: the new `status.specCheck`, and when the spec needs a dry run.
@@ -68,7 +71,7 @@ class CapiContext(ReconcileContext):
 
     @property
     def name_is_free(self) -> bool:
-        """Whether a read for this decision found no Machine of this name.
+        """Whether a live read in this reconcile has shown that no CAPI Machine has this name.
 
         A deletion that the watch reported proves only that our Machine is gone. The cache never has a user's
         Machine of the same name, and its Node names the machine just as ours did.
@@ -83,7 +86,7 @@ class CapiContext(ReconcileContext):
 
     @property
     def may_keep_host(self) -> bool:
-        """The same, or unknown."""
+        """Whether `keeps_host` is true, or may be true because the Machine could not be read."""
         return self.keeps_host or isinstance(self.capi, Unknown)
 
     @property
@@ -102,12 +105,12 @@ class CapiContext(ReconcileContext):
 
     @property
     def is_recorded(self) -> bool:
-        """Whether status records a Machine, and no other one exists."""
+        """Whether `status.machineRef` is set, and no Machine with another uid was found."""
         capi = value_of(self.capi)
         recorded = self.status.machine_ref
         return recorded is not None and (capi is None or capi.metadata.uid == recorded.uid)
 
     @property
     def may_record_node(self) -> bool:
-        """Whether the Node has no stale request."""
+        """Whether `status.nodeRef` may name the Node: not while the Node has a stale reclaim request."""
         return self.stale is None

@@ -15,7 +15,10 @@ from fivespot.core.decision.plan import ConditionState, Findings, Plan
 
 
 def findings_of(context: CapiContext, plan: Plan) -> Findings:
-    """Return the findings. Fields whose source could not be read stay as stored."""
+    """Return what the status report needs to know about the objects of Cluster API.
+
+    A field whose source could not be read keeps its stored value.
+    """
     stored = context.status
     capi = value_of(context.capi)
     return Findings(
@@ -37,6 +40,7 @@ def findings_of(context: CapiContext, plan: Plan) -> Findings:
 def _reference(
     plan: Plan, view: CapiMachineView | DependentView | None, stored: ObjectReference | None
 ) -> ObjectReference | None:
+    """Return the new reference in status to one object. If the object was not read, keep the stored one."""
     if plan.clear:
         return None
     if view is None:
@@ -53,6 +57,7 @@ def _provider_id(plan: Plan, capi: CapiMachineView | None, stored: str | None) -
 
 
 def _references(context: CapiContext) -> ConditionState | None:
+    """Return the condition ReferencesValid if the Cluster is missing, or a kind is unserved or forbidden."""
     obs = context.obs
     cluster = context.machine.intent.cluster_name
     no_cluster = isinstance(obs.cluster, Absent) and bool(cluster)
@@ -73,7 +78,10 @@ def _references(context: CapiContext) -> ConditionState | None:
 
 
 def _host_shared(context: CapiContext) -> str:
-    """Report a host that two machines share. Cluster API would install it for the newer one."""
+    """Return a message if another machine or object has the same host; else empty.
+
+    Cluster API would install the host for the newer of the two.
+    """
     machine = context.machine
     if other := context.obs.same_host:
         return messages.host_shared(machine.metadata.key, other, machine.host)

@@ -21,7 +21,11 @@ _SILENCE: Final = timedelta(seconds=40)
 
 
 def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
-    """Return the condition, from the deletion of a Machine with an unreachable Node until a Node is Ready."""
+    """Return the condition HostReset, which warns that a host may have missed its reset; else None.
+
+    The condition appears when a Machine is deleted while its Node is unreachable, and stays until a Node of
+    this machine is Ready.
+    """
     node = context.joined
     capi = value_of(context.capi)
     deletes = any(isinstance(action, Delete) for action in actions_in(plan.groups))
@@ -50,7 +54,11 @@ def _returned_node(context: CapiContext) -> NodeView | None:
 
 
 def _was_just_deleted(context: CapiContext, since: datetime | None) -> bool:
-    """Whether status lacks the Machine's deletion. Later, the reset itself makes the Node unreachable."""
+    """Whether the Machine was deleted so recently that status does not show it yet.
+
+    `since` is the Machine's deletion time. Later, an unreachable Node proves nothing, because the reset
+    itself makes it unreachable.
+    """
     if since is None:
         return False
     # The kill switch deletes first, and the write of the status may fail.
@@ -59,7 +67,11 @@ def _was_just_deleted(context: CapiContext, since: datetime | None) -> bool:
 
 
 def _unseen(context: CapiContext) -> ConditionState | None:
-    """Warn if a deleted machine leaves a cluster that stays, and its Node cannot show that the host is on."""
+    """Return HostReset as Unknown if the ScheduledMachine is being deleted, and its Node cannot be seen.
+
+    Nothing then shows that the host is on for its reset. Return None if the Cluster is deleted, too, or if
+    the Machine has no Node.
+    """
     capi = context.running
     spec = context.machine.spec
     cluster = context.cluster
@@ -72,7 +84,10 @@ def _unseen(context: CapiContext) -> ConditionState | None:
 
 
 def _missed(context: CapiContext, node: str) -> ConditionState:
-    """Name the command that resets the host. A deleted machine has no next join that would do it."""
+    """Return HostReset as False, with the command that resets the host by hand.
+
+    The next join would also reset the host, but a deleted machine has no next join.
+    """
     spec = context.machine.spec
     say = messages.host_left_alone if context.machine.metadata.deleting else messages.host_unreachable
     text = say(node, spec.bootstrap_spec.kind if spec is not None else "")

@@ -16,7 +16,7 @@ from fivespot.core.names import HOST_IN_USE, K0SMOTRON_KIND, MACHINE_KIND, MACHI
 
 
 def host_user(context: CapiContext) -> DependentView | None:
-    """Return an object that has the host of the spec, or is about to get it."""
+    """Return another infrastructure object that uses the host of our spec, or is about to; else None."""
     # A ScheduledMachine's object without a Machine does not count: two such would block each other.
     for other in _others(context, context.machine.host):
         if other.done or has_capi_owner(other) or MACHINE_LABEL not in other.metadata.labels:
@@ -31,7 +31,7 @@ def kind_of_user(user: DependentView) -> str:
 
 
 def displaced_by(context: CapiContext) -> str:
-    """Return the name of the object that has installed the host which ours names; empty if none has."""
+    """Return the name of another object that has installed the host of our RemoteMachine; else empty."""
     ours = value_of(context.infrastructure)
     if ours is None or ours.kind != K0SMOTRON_KIND or ours.done:
         return ""
@@ -53,6 +53,7 @@ def with_host_spared(context: CapiContext, plan: Plan) -> Plan:
 
 
 def _others(context: CapiContext, host: str) -> list[DependentView]:
+    """Return the infrastructure objects with this host, except the machine's own."""
     name = context.machine.metadata.name
     users = value_of(context.obs.host_users) or ()
     return [view for view in users if host and view.host == host and view.metadata.name != name]

@@ -21,7 +21,10 @@ from fivespot.core.decision.records import new_reclaim, reclaim_events
 
 
 def plan_for(context: CapiContext) -> Plan | Decision:
-    """Return the plan; a decision if a reclaim has to be stored before anything else happens."""
+    """Return the plan for a machine that is lent through Cluster API.
+
+    Return a finished Decision instead if a reclaim has to be stored before anything else happens.
+    """
     if (begun := _reclaim_without_machine(context)) is not None:
         return begun
     plan = plan_up(context) if context.target.up else plan_down(context)
@@ -34,7 +37,10 @@ def plan_for(context: CapiContext) -> Plan | Decision:
 
 
 def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
-    """Extend a plan for an open Node whose Machine is gone, or whose deletion is paused: it has no hours."""
+    """Extend a plan, so that it removes `hours-left` and `stays-*` from an uncordoned Node that will leave.
+
+    This applies if the Node's Machine is gone, or if its deletion is paused.
+    """
     node = value_of(context.obs.last_node)
     orphaned = isinstance(context.capi, Absent)
     if not orphaned:
@@ -51,9 +57,10 @@ def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
 
 
 def _reclaim_without_machine(context: CapiContext) -> Decision | None:
-    """Store a request that is first seen after the Machine has gone, or it would be deleted with its Node.
+    """Return the decision that stores a reclaim request first seen after the Machine is gone; else None.
 
-    Between two windows such a request begins no hold: the host is not lent then.
+    Otherwise the request would be lost when its Node is deleted. Between two windows such a request begins no
+    hold, because the host is not lent then.
     """
     node = orphaned_node.wanted_back(context)
     status = context.status
@@ -70,12 +77,15 @@ def _reclaim_without_machine(context: CapiContext) -> Decision | None:
 
 
 def tends_node(context: CapiContext) -> bool:
-    """Whether our Machine runs, and stays ours. The Node of a deleted Machine is deleted with it."""
+    """Whether the Node needs upkeep: our Machine exists, is not being deleted, and is not being orphaned.
+
+    The Node of a deleted Machine is deleted with it.
+    """
     return context.running is not None and not machine_stays(context)
 
 
 def node_to_stop(context: CapiContext) -> NodeView | None:
-    """Return the Node on which no work may run any more; None if there is none, or if it may be a user's."""
+    """Return the Node whose pods must be stopped at once; None if there is none, or if it may be a user's."""
     if context.joined is None:
         return orphaned_node.wanted_back(context) if context.name_is_free else None
     # Without a Machine, status may name a Node that a user has taken over.

@@ -16,7 +16,10 @@ REMOVAL_ANNOTATIONS = (names.SKIP_REMEDIATION, names.EXCLUDE_NODE_DRAINING, name
 
 
 def unpause(context: CapiContext, capi: CapiMachineView) -> tuple[AnnotateMachine, ...]:
-    """Requeue a Machine that still reports a pause: Cluster API does not when its Cluster is unpaused."""
+    """Return the annotation patch that makes Cluster API requeue a Machine which still reports a pause.
+
+    Cluster API does not requeue the Machine by itself when its Cluster is unpaused.
+    """
     if not capi.paused_condition or context.paused_by is not None or context.cluster is None:
         return ()
     wake = str(context.cluster.generation)
@@ -26,13 +29,16 @@ def unpause(context: CapiContext, capi: CapiMachineView) -> tuple[AnnotateMachin
 
 
 def removal_annotations(context: CapiContext, capi: CapiMachineView) -> dict[str, str | None]:
-    """Return the change that removes the annotations of a removal from the Machine. Those of a user stay."""
+    """Return the patch that removes the annotations which our removal has set on the Machine.
+
+    The same annotations stay if a user has set them.
+    """
     ours = [key for key in REMOVAL_ANNOTATIONS if capi.metadata.annotations.get(key) == names.FIELD_MANAGER]
     return dict.fromkeys([*ours, *empty_annotations(context, capi)])
 
 
 def machine_actions(context: CapiContext, capi: CapiMachineView) -> tuple[Action, ...]:
-    """Return the changes to the CAPI Machine."""
+    """Return the actions that update the labels and annotations of a wanted CAPI Machine."""
     if context.paused_by is not None:
         return ()
     actions: list[Action] = list(unpause(context, capi))

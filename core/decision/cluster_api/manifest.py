@@ -30,7 +30,7 @@ _INFRASTRUCTURE: Final = "infrastructureSpec"
 
 
 def made_of(spec: ScheduledMachineSpec) -> str:
-    """Return digests of the spec fields that a machine is created from and that no later edit changes.
+    """Return digests of the spec fields that a Machine is created from, and that cannot be updated on it.
 
     The created objects have them in an annotation, which shows whether the spec was edited since. The objects
     themselves do not show it, because providers add defaults to them.
@@ -46,7 +46,10 @@ def made_of(spec: ScheduledMachineSpec) -> str:
 
 
 def spec_digest(spec: ScheduledMachineSpec, origin: str) -> str:
-    """Return a digest of all that the user writes into the three objects; `origin` is from `made_of`."""
+    """Return one digest of all user input to the bootstrap object, infrastructure object and Machine.
+
+    `origin` is the result of `made_of`.
+    """
     template = spec.machine_template or EmbeddedMetadata()
     return sys.intern(_digest([origin, template.labels, template.annotations]))
 
@@ -85,7 +88,11 @@ def host_in(fields: Mapping[str, Any]) -> str:
 
 
 def drift(wanted: str, annotations: Mapping[str, str]) -> tuple[str, ...]:
-    """Return the spec fields that have changed since an object was created; none without its annotation."""
+    """Return the names of the spec fields that have changed since an object was created.
+
+    `wanted` is `made_of` of the present spec. The result is empty if the object's `annotations` lack
+    `created-from`.
+    """
     origin = annotations.get(names.CREATED_FROM)
     if not wanted or not origin or origin == wanted:
         return ()
@@ -160,6 +167,7 @@ def owner_reference(machine: Metadata, *, controller: bool) -> dict[str, Any]:
 def _dependent(
     machine: Metadata, spec: ScheduledMachineSpec, embedded: EmbeddedTemplate, origin: str
 ) -> dict[str, Any]:
+    """Return the manifest of a bootstrap or infrastructure object."""
     meta = embedded.metadata
     return {
         "apiVersion": embedded.api_version,
@@ -175,6 +183,7 @@ def template_keys(template: EmbeddedMetadata) -> str:
 
 
 def _machine(machine: Metadata, spec: ScheduledMachineSpec, capi_version: str, origin: str) -> dict[str, Any]:
+    """Return the manifest of the CAPI Machine."""
     template = spec.machine_template
     labels = template.labels if template else {}
     annotations = {**template.annotations, names.TEMPLATE_KEYS: template_keys(template)} if template else {}

@@ -271,7 +271,11 @@ def host_left_alone(node: str, bootstrap_kind: str) -> str:
 
 
 def reset_missed(reported: str, bootstrap_kind: str) -> str:
-    """For `5spot uninstall`. The condition of an earlier release names no command."""
+    """Return the message of `5spot uninstall` about a host that missed its reset.
+
+    `reported` is the message of the condition. The reset command is added if that lacks it, as in earlier
+    releases.
+    """
     remedy = _reset(bootstrap_kind)
     return f"{reported}; no next join follows{'' if remedy in reported else f', so {remedy}'}"
 

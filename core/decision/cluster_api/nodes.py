@@ -20,7 +20,10 @@ from fivespot.core.decision.observation import (
 
 
 def tokens_for(machine: MachineView, capi: CapiMachineView | None, former_provider_id: str) -> set[str]:
-    """Return the names and tokens of the Nodes that a machine has, had, or will have."""
+    """Return the keys by which to look up the past, present and future Nodes of a machine.
+
+    These are Node names, provider ids, and the machine's own name in the forms of `names_of`.
+    """
     status = machine.status
     recorded = (status.node_ref, status.last_node, status.reclaim.node if status.reclaim else None)
     return {
@@ -40,7 +43,10 @@ def find_nodes(
 
 
 def find_node(machine: MachineView, capi: CapiMachineView | None, nodes: Nodes) -> Known[NodeView]:
-    """Return `Observation.node`. The provider id comes first: the Machine may have a wrong name for it."""
+    """Return the machine's Node, for `Observation.node`.
+
+    The lookup by provider id comes first, because the Machine may record a wrong Node name.
+    """
     if capi is None:
         ref = machine.status.node_ref
         return nodes.named(ref.name) if ref is not None and ref.name else Absent(live=True)
@@ -61,7 +67,11 @@ def find_node(machine: MachineView, capi: CapiMachineView | None, nodes: Nodes) 
 def find_last_node(
     machine: MachineView, capi: CapiMachineView | None, nodes: Nodes, former_provider_id: str
 ) -> Known[NodeView]:
-    """Return `Observation.last_node`: by the machine's name or former provider id, else the one in status."""
+    """Return the Node that an earlier Machine may have left behind, for `Observation.last_node`.
+
+    Prefer a Node that names this machine or has its former provider id. Otherwise use the Node name in
+    status.
+    """
     last = machine.status.last_node
     remembered = last_node_name(machine)
     if last is not None and last.cluster != machine.intent.cluster_name:
@@ -74,14 +84,20 @@ def find_last_node(
 
 
 def recorded_node(machine: MachineView, nodes: Nodes) -> NodeView | None:
-    """Return the Node in status, else one that names the machine: status has none without a provider id."""
+    """Return the Node of `status.nodeRef`. Without that field, return a Node that names the machine.
+
+    Status does not record a Node until it has a provider id.
+    """
     if (recorded := machine.status.node_ref) is not None:
         return value_of(nodes.named(recorded.name))
     return next(iter(nodes.matching(*names_of(machine.metadata))), None)
 
 
 def our_node(obs: Observation, machine: Metadata, capi: Known[CapiMachineView]) -> Known[NodeView]:
-    """Return the Node with our Machine's provider id. If that is unreadable, the recorded Node counts."""
+    """Return the observed Node if it has our Machine's provider id; else Absent or Unknown.
+
+    If the Machine cannot be read, a Node that names this machine counts, unless status records another Node.
+    """
     if not isinstance(obs.node, Present):
         return obs.node
     if isinstance(capi, Absent):
@@ -109,7 +125,10 @@ def our_node(obs: Observation, machine: Metadata, capi: Known[CapiMachineView]) 
 
 
 def _is_another(obs: Observation, node: NodeView) -> bool:
-    """Whether no Machine can be read, and status records another Node. It may be that of a user's Machine."""
+    """Whether the CAPI Machine cannot be read, and status records a different Node than `node`.
+
+    `node` may then belong to a user's Machine.
+    """
     recorded = obs.machine.status.node_ref
     return isinstance(obs.capi_machine, Unknown) and recorded is not None and recorded.uid != node.uid
 
@@ -132,7 +151,10 @@ def joined_node(
 
 
 def needs_pods(machine: MachineView, node: NodeView) -> bool:
-    """Return whether the Node's pods matter: unless it is lent, stays so, and its host works."""
+    """Whether the controller has to list the pods of this Node.
+
+    It need not while the host is lent, stays lent, and works normally.
+    """
     status = machine.status
     shutdown = machine.status.shutdown
     reclaimed = is_reclaimed(machine, node)

@@ -46,7 +46,10 @@ def has_capi_owner(view: DependentView) -> bool:
 
 
 def is_elsewhere(capi: CapiMachineView, machine: MachineView) -> bool:
-    """Whether a Machine is in another Cluster than the spec says. Only an older CRD allows such an edit."""
+    """Whether the Machine is in another Cluster than `spec.clusterName`.
+
+    This happens after an edit of that field, which only an older CRD allows.
+    """
     cluster = machine.intent.cluster_name
     return capi.metadata.labels.get(CLUSTER_LABEL, cluster) != cluster
 

@@ -45,12 +45,12 @@ class DryRunError:
 
 
 def passed_short_check(machine: MachineView) -> SpecCheck:
-    """Return the result of a short check without errors. It has no reason yet."""
+    """Return the SpecCheck that stands for a passed short check: the spec's digest, and no reason yet."""
     return SpecCheck(digest=machine.digest)
 
 
 def short_check(obs: Observation) -> Create | None:
-    """Return the only object that needs a dry run before the creates; None if all three do."""
+    """Return the create of the infrastructure object if only that needs a dry run; None if all three do."""
     machine = obs.machine
     parts = (obs.bootstrap, obs.infrastructure, obs.capi_machine)
     if (
@@ -66,7 +66,10 @@ def short_check(obs: Observation) -> Create | None:
 
 
 def field_names(create: Create) -> frozenset[tuple[str, ...]]:
-    """Return what decides whether an object has unknown fields: version, kind and the paths in its spec."""
+    """Return the paths of all fields in the spec of an object, each prefixed with its apiVersion and kind.
+
+    These paths alone determine whether the object has unknown fields.
+    """
     manifest = create.manifest
     return frozenset(_paths(manifest["spec"], (manifest["apiVersion"], manifest["kind"])))
 
@@ -82,7 +85,10 @@ def _paths(value: object, path: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
 
 
 def for_full_check(obs: Observation) -> Observation:
-    """Return the observation for dry runs that no create follows: it skips the short check."""
+    """Return the observation changed so that all three objects get a dry run, and not the short check.
+
+    Use it for dry runs that no create follows.
+    """
     return attrs.evolve(obs, spec_check=Present(passed_short_check(obs.machine)))
 
 
@@ -117,7 +123,10 @@ def result_of(machine: MachineView, errors: Sequence[DryRunError], now: datetime
 
 
 def _counts_twice(machine: MachineView, error: DryRunError) -> bool:
-    """Whether a quota refuses an object that exists. The server checks quotas last, but before the name."""
+    """Whether a dry run exceeded a quota for an object that exists already, and so was counted twice.
+
+    The API server checks quotas after all other admission, but before it notices that the name is taken.
+    """
     return is_lent(machine.status) and _OVER_QUOTA in error.message
 
 

@@ -12,7 +12,10 @@ from fivespot.core.decision.records import reclaim_record
 
 
 def stale_request(context: CapiContext, machine_uid: str) -> tuple[Reclaim | None, tuple[Event, ...]]:
-    """Record a stale request in status before it is removed from the Node. A later one differs from it."""
+    """Return the new `status.reclaim`, which records a stale request, and the Event about it.
+
+    The request is recorded before it is removed from the Node, so that a later request can be told from it.
+    """
     record = reclaim_record(context)
     request = context.stale
     if request is None or (record is not None and record.stale_cleared_for == machine_uid):
@@ -25,7 +28,10 @@ def stale_request(context: CapiContext, machine_uid: str) -> tuple[Reclaim | Non
 
 
 def clear_stale(context: CapiContext, node: NodeView, machine_uid: str) -> tuple[ClearReclaimRequest, ...]:
-    """Remove a stale request from the Node once status records it, because any later request counts."""
+    """Return the action that removes a stale request from the Node; none until status records the request.
+
+    Once it is recorded, any later request counts as a real one.
+    """
     record = context.status.reclaim
     request = context.stale
     if request is None or record is None or record.stale_cleared_for != machine_uid:

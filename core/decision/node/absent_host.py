@@ -21,18 +21,21 @@ from fivespot.core.instant import instant_or_none, later
 from fivespot.core.names import UNREACHABLE
 
 _HEAD_START: Final = timedelta(seconds=10)
-"""Before Kubernetes deletes a pod. The clocks may differ, and the request takes time."""
+"""How long before Kubernetes' own deletion we delete a pod. Clocks may differ, and the request takes time."""
 _FOR_EVER: Final = 10**9
-"""Seconds. A longer toleration would overflow."""
+"""Seconds above which a toleration counts as endless. A longer one would overflow."""
 
 
 def is_absent(node: NodeView) -> bool:
-    """Whether the host has announced a stop, or its Node has the taint `unreachable`."""
+    """Whether the host has announced a suspend or a shutdown, or its Node has the taint `unreachable`."""
     return announces_stop(node) or _silent_since(node) is not None
 
 
 def with_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
-    """Extend a plan by the deletions that are due. They replace evictions, which a budget may refuse."""
+    """Extend a plan by the pod deletions that are due on a host that sleeps, shuts down or is unreachable.
+
+    They replace the plan's evictions of the same pods, which a PodDisruptionBudget may refuse.
+    """
     node = context.joined
     if node is None or not is_absent(node) or context.paused_by is not None:
         return plan
@@ -66,6 +69,7 @@ def _deletion_times(
 
 
 def _toleration_end(pod: PodView, since: datetime) -> datetime | None:
+    """Return when a pod's toleration of a Node that is unreachable `since` then ends; None for never."""
     if pod.unreachable_seconds is None or pod.unreachable_seconds > _FOR_EVER:
         return None
     # A pod that was bound to the silent Node gets its whole toleration, or it would be replaced in a loop.
@@ -74,7 +78,10 @@ def _toleration_end(pod: PodView, since: datetime) -> datetime | None:
 
 
 def _silent_since(node: NodeView) -> datetime | None:
-    """Return the time of Kubernetes' taint. If too many Nodes are silent, it sets none."""
+    """Return when Kubernetes added the NoExecute taint `unreachable` to the Node; None without it.
+
+    If too many Nodes are unreachable, Kubernetes does not add this taint.
+    """
     if node.reachable:
         return None
     taints = (it for it in node.taints if it.key == UNREACHABLE and it.effect == "NoExecute")

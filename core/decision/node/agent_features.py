@@ -16,13 +16,19 @@ from fivespot.core.protocol.heartbeat import Heartbeat
 
 _NO_PROGRAMS: Final = list_digest(AgentConfig())
 _READS_NODE: Final = timedelta(seconds=90)
-"""Two heartbeats. An agent reads its Node before each, but the first may repeat an earlier scan."""
+"""How long an agent may take to confirm a trigger in a Node annotation: two heartbeats.
+
+An agent reads its Node before each heartbeat, but the first may repeat an earlier scan.
+"""
 _GETS_LIST: Final = timedelta(seconds=210)
-"""Three heartbeats. A list may come through a ConfigMap and an installer."""
+"""How long an agent may take to confirm a trigger in its configuration: three heartbeats.
+
+The configuration may come through a ConfigMap and an installer.
+"""
 
 
 def is_asked(node: NodeView, now: datetime) -> bool:
-    """Whether the Node asks its agent if the owner is away."""
+    """Whether the Node's `wanted-until` is in the future, so its agent has to report if the owner is away."""
     until = keys.WANTED_UNTIL.on(node)
     return until is not None and now < until
 
@@ -34,7 +40,7 @@ def announces_stop(node: NodeView) -> bool:
 
 
 def features_on(spec: ScheduledMachineSpec, node: NodeView) -> tuple[AgentFeature, ...]:
-    """Return the triggers of the spec, and the features that the Node asks for."""
+    """Return the features that the agent has to confirm: the spec's triggers, and those set on the Node."""
     asked = (
         (AWAY_FOR, WANTED_UNTIL in node.annotations),
         (KEEP_AWAKE, AWAKE_UNTIL in node.labels),
@@ -44,12 +50,12 @@ def features_on(spec: ScheduledMachineSpec, node: NodeView) -> tuple[AgentFeatur
 
 
 def has_list(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
-    """Whether the heartbeat is for the programs of the spec."""
+    """Whether the heartbeat shows that the agent watches the list of programs in the spec."""
     return beat.digest == confirmation(agent_file(spec)).digest
 
 
 def is_confirmed(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
-    """Whether the agent sees all that shows the owner: the programs, and each trigger."""
+    """Whether the heartbeat confirms all ways to detect the owner: programs, triggers and `awayFor`."""
     return has_list(spec, beat) and beat.fulfilled >= {*spec.triggers, AWAY_FOR}
 
 
@@ -60,7 +66,10 @@ def ignored_triggers(triggers: Iterable[Trigger], node: NodeView) -> tuple[Trigg
 
 
 def is_overdue(trigger: Trigger, spec: ScheduledMachineSpec, node: NodeView, repeated_for: timedelta) -> bool:
-    """Whether an agent that knows a trigger would have confirmed it. In a pause, no edit reaches the Node."""
+    """Whether the agent has had enough time to confirm a trigger, if it supported that trigger.
+
+    The time counts only once the trigger has reached the Node. During a pause, no edit of the spec does.
+    """
     if trigger.annotation:
         return trigger.annotation in node.annotations and repeated_for >= _READS_NODE
     has_arrived = node.annotations.get(AGENT_CONFIG) == agent_file(spec, comments=False)
@@ -68,6 +77,6 @@ def is_overdue(trigger: Trigger, spec: ScheduledMachineSpec, node: NodeView, rep
 
 
 def watches_nothing(node: NodeView) -> bool:
-    """Whether the last heartbeat has no program, and no trigger that works."""
+    """Whether the last heartbeat reports an empty list of programs, and no working trigger."""
     beat = keys.HEARTBEAT.on(node)
     return beat is not None and beat.digest == _NO_PROGRAMS and beat.fulfilled.isdisjoint(TRIGGERS)

@@ -52,7 +52,10 @@ _TAINT: Final = NodeTaint(key=AGENT_TAINT, effect=TaintEffect.NO_SCHEDULE)
 
 @attrs.frozen
 class Readiness:
-    """AgentReady, when time alone changes it, and OwnerFirst. None stands for no condition."""
+    """The conditions AgentReady and OwnerFirst; None stands for no condition.
+
+    `until` is when AgentReady may change through time alone.
+    """
 
     condition: ConditionState | None = None
     until: datetime | None = None
@@ -63,7 +66,7 @@ _NO_AGENT: Final = Readiness()
 
 
 def agent_readiness(context: ReconcileContext) -> Readiness:
-    """Return whether an agent watches for everything that the spec names."""
+    """Return the condition AgentReady: whether an agent watches for everything that the spec names."""
     spec = context.machine.spec
     if spec is None or not spec.has_agent or not _matters(context):
         return _NO_AGENT
@@ -90,7 +93,10 @@ def agent_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
 
 
 def with_startup_taint(recorded: Sequence[Taint], node: NodeView) -> Sequence[Taint]:
-    """Return our taints on a Node. The start-up taint is one of them, although the kubelet has set it."""
+    """Return the `recorded` taints plus the Node's taint `agent-not-ready`, if it has one.
+
+    That taint counts as ours even if the kubelet has set it at start-up.
+    """
     startup = [
         Taint(key=taint.key, value=taint.value, effect=taint.effect)
         for taint in node.taints
@@ -100,7 +106,7 @@ def with_startup_taint(recorded: Sequence[Taint], node: NodeView) -> Sequence[Ta
 
 
 def _is_unwatched(context: ReconcileContext) -> bool:
-    """Whether the spec of a lent host asks for an agent, and that reports that it watches for nothing."""
+    """Whether a lent host needs an agent, but the agent watches for nothing or has announced a stop."""
     spec = context.machine.spec
     node = context.joined
     return (
@@ -113,6 +119,7 @@ def _is_unwatched(context: ReconcileContext) -> bool:
 
 
 def _with_taint_named(found: Readiness) -> Readiness:
+    """Add to the message of an AgentReady that is not True that a taint keeps new pods away."""
     state = found.condition
     if state is None or state.status == "True":
         return found
@@ -121,7 +128,7 @@ def _with_taint_named(found: Readiness) -> Readiness:
 
 
 def _matters(context: ReconcileContext) -> bool:
-    """Whether a request of the agent could free the host sooner, or its answer could open the Node."""
+    """Whether AgentReady matters now: the agent could free the host sooner, or could open a closed Node."""
     if context.may_keep_host:
         return context.target.manner is not Manner.NOW
     node = context.joined
@@ -131,6 +138,7 @@ def _matters(context: ReconcileContext) -> bool:
 def _by_heartbeat(
     context: ReconcileContext, node: NodeView, spec: ScheduledMachineSpec, before: Condition | None
 ) -> Readiness:
+    """Derive AgentReady from the Node's heartbeat. `before` is the stored condition."""
     beat = keys.HEARTBEAT.on(node)
     starting = ConditionState("Unknown", reasons.AGENT_STARTING, messages.agent_starting(node.name, spec))
     if beat is None:
@@ -166,7 +174,10 @@ def _by_heartbeat(
 
 
 def _lock_overdue_at(context: ReconcileContext, before: Condition | None) -> datetime:
-    """Return when a desktop has had its time to report a lock. The condition is True since the wait began."""
+    """Return when to warn that the desktop has never reported a screen lock.
+
+    The wait counts from when the stored condition, `before`, became True.
+    """
     if before is not None and before.reason == reasons.LOCK_NOT_REPORTED:
         return context.now
     since = before.last_transition_time if before is not None and before.status == "True" else None
@@ -184,7 +195,10 @@ def _outdated(node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat) -> st
 def _after_start(
     context: ReconcileContext, before: Condition | None, starting: ConditionState, problem: ConditionState
 ) -> Readiness:
-    """Return the problem if the agent has had its time. The stored condition says when the wait began."""
+    """Return the condition `starting` during the agent's start-up time, and `problem` after it.
+
+    The wait counts from when the stored condition, `before`, became Unknown.
+    """
     since = before.last_transition_time if before is not None and before.status == "Unknown" else None
     until = later(since or context.now.replace(microsecond=0), _START)
     if context.now >= until or (before is not None and before.reason in AGENT_PROBLEMS):
@@ -195,6 +209,7 @@ def _after_start(
 def _watching(
     node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat, until: datetime | None
 ) -> Readiness:
+    """Return AgentReady as True, and OwnerFirst as False if `ownerFirst` is set but not in force."""
     text = messages.agent_watching(node.name, spec)
     first = None
     if spec.reclaim and spec.reclaim.owner_first and not beat.owner_first:

@@ -47,13 +47,14 @@ def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...
 
 
 def withdraw_list(node: NodeView) -> tuple[LabelNode, ...]:
-    """Return the action that removes the list from a Node that stays in its cluster without 5-Spot."""
+    """Return the action that removes the annotation `agent-config` from a Node that 5-Spot gives up."""
     return _label_steps(node, agent=is_labelled(node.labels), config=None)
 
 
 def _config_map(
     spec: ScheduledMachineSpec, node: NodeView, found: AgentConfigView | None
 ) -> tuple[Action, ...]:
+    """Return the action that writes or deletes the agent's ConfigMap; none if `found` matches the spec."""
     if not spec.has_agent:
         return () if found is None else (DeleteAgentConfig(node=node.name, uid=found.uid),)
     text = agent_file(spec)
@@ -68,6 +69,7 @@ def _config_map(
 
 
 def _label_steps(node: NodeView, *, agent: bool, config: str | None) -> tuple[LabelNode, ...]:
+    """Return the action that sets the agent's label and annotation on the Node; none if they match."""
     if (is_labelled(node.labels), node.annotations.get(AGENT_CONFIG)) == (agent, config):
         return ()
     return (LabelNode(node=node.name, uid=node.uid, agent=agent, config=config),)

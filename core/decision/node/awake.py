@@ -15,7 +15,10 @@ from fivespot.core.protocol import keys
 
 
 def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
-    """Return the action that the label needs, and when to renew it. The end of a loan removes it."""
+    """Return the action that sets, renews or removes the label `awake-until`, and when to renew it next.
+
+    The patch that ends a loan removes the label, too.
+    """
     node = context.joined
     spec = context.machine.spec
     now = context.now

@@ -9,7 +9,7 @@ from fivespot.core.names import CORDONED_BY
 
 
 def cordoned_by_us(context: ReconcileContext, node: NodeView) -> bool:
-    """Whether the Node carries our mark, for this machine."""
+    """Whether the Node's annotation `cordoned-by` names this machine."""
     return node.annotations.get(CORDONED_BY) == context.mark
 
 
@@ -30,7 +30,7 @@ def uncordon(context: ReconcileContext, node: NodeView) -> tuple[Uncordon, ...]:
 
 
 def lifted_cordon_events(context: ReconcileContext, node: NodeView) -> tuple[Event, ...]:
-    """Return the Warning for a wanted Node whose cordon has outlasted a drain's time-out.
+    """Return a Warning Event if we uncordon a Node that is wanted again after its drain timed out.
 
     `kubectl drain` writes nothing to a cordoned Node, so an administrator may be relying on our cordon.
     """

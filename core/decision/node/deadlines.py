@@ -17,7 +17,10 @@ _NEVER_WAITS = frozenset(
 
 
 def current_removal(context: ReconcileContext) -> Shutdown:
-    """Return the stored removal with its present manner and deadlines. It never becomes less urgent."""
+    """Return the new `status.shutdown`: the stored or a new removal, with its present manner and deadlines.
+
+    A removal never becomes less urgent.
+    """
     cause = context.target.decider.value
     stored = context.status.shutdown or Shutdown(cause=cause)
     if context.target.manner is Manner.NOW and stored.manner is not Manner.NOW:
@@ -58,14 +61,17 @@ def drain_deadline(intent: Intent, since: datetime | None, now: datetime) -> dat
 
 
 def has_timed_out(context: ReconcileContext, shutdown: Shutdown | None) -> bool:
-    """Whether a drain has had its time, and has to end."""
+    """Whether the drain is past its deadline, and `onDrainTimeout: Hold` does not extend it."""
     if shutdown is None or shutdown.drain_deadline is None or outlasts_deadlines(context, shutdown):
         return False
     return context.removal_time >= shutdown.drain_deadline
 
 
 def must_be_stored(stored: Shutdown, wanted: Shutdown) -> bool:
-    """Whether to store the removal first: it became more urgent, or deadlines that matter have changed."""
+    """Whether a changed removal must be stored before any action.
+
+    That is so if its manner has changed, or the deadlines of a graceful removal have.
+    """
     if stored.manner is not wanted.manner:
         return True
     return wanted.manner is Manner.GRACEFUL and (
@@ -75,13 +81,16 @@ def must_be_stored(stored: Shutdown, wanted: Shutdown) -> bool:
 
 
 def outlasts_deadlines(context: ReconcileContext, shutdown: Shutdown) -> bool:
-    """Whether `onDrainTimeout: Hold` applies: only an empty Node or another target ends the wait."""
+    """Whether `onDrainTimeout: Hold` lets the drain continue past its deadlines.
+
+    Then the drain ends only when the Node is empty, when the target changes, or at `forced_end`.
+    """
     ends = forced_end(context, shutdown)
     held = context.machine.intent.on_drain_timeout is DrainTimeout.HOLD
     return held and (ends is None or context.removal_time < ends)
 
 
 def forced_end(context: ReconcileContext, shutdown: Shutdown) -> datetime | None:
-    """Return when `--force-finalizer-on-timeout` ends that wait for a deleted machine; None for never."""
+    """Return when `--force-finalizer-on-timeout` ends the held drain of a deleted machine; None for never."""
     forced = context.policy.force_finalizer_on_timeout and context.machine.metadata.deleting
     return later(shutdown.deadline, context.policy.cleanup_grace) if forced and shutdown.deadline else None

@@ -54,7 +54,7 @@ def cause_of_stop(context: ReconcileContext, node: NodeView) -> PodEndCause:
 
 
 def explained(actions: Iterable[A], cause: PodEndCause, node: NodeView, pods: Sequence[PodView]) -> list[A]:
-    """Return the actions on these pods, each with its `why`."""
+    """Return the evictions or deletions with `why` set: the cause and the message for the pod's author."""
     text = messages.pods_ended(node.name, cause)
     about = {pod.uid: pod for pod in pods}
     return [
@@ -64,7 +64,10 @@ def explained(actions: Iterable[A], cause: PodEndCause, node: NodeView, pods: Se
 
 
 def pod_condition(why: Disruption, now: datetime) -> dict[str, Any]:
-    """Return the condition. Without a present time, the disruption controller would reset it as stale."""
+    """Return the pod condition DisruptionTarget.
+
+    It needs the present time. Otherwise the disruption controller would reset it as stale.
+    """
     return {
         "type": "DisruptionTarget",
         "status": "True",
@@ -75,11 +78,15 @@ def pod_condition(why: Disruption, now: datetime) -> dict[str, Any]:
 
 
 def author_event(why: Disruption) -> Event:
-    """Return the Event. It names no pod, so that all pods of a Job on one Node share it."""
+    """Return the Event that tells a pod's author why we ended the pod.
+
+    It names no pod, so that all pods of a Job on one Node share it.
+    """
     return Event(reasons.PODS_DISRUPTED, why.message)
 
 
 def _author(pod: PodView) -> ObjectReference:
+    """Return the object that gets the Event: the pod's controller, or the pod if it has none."""
     if (owner := pod.controller) is None:
         return ObjectReference(api_version="v1", kind="Pod", name=pod.name, uid=pod.uid)
     return ObjectReference(api_version=owner.api_version, kind=owner.kind, name=owner.name, uid=owner.uid)

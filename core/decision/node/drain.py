@@ -20,9 +20,9 @@ FIRST_WAIT: Final = timedelta(seconds=1)
 LONGEST_WAIT: Final = timedelta(minutes=1)
 """The back-off before a pod that has come back is ended again doubles from the first to the longest."""
 MOST_NAMED: Final = 110
-"""As many pods as a kubelet runs by default."""
+"""The most pods that status lists: as many as a kubelet runs by default."""
 NEVER_GONE: Final = 5
-"""Pods that came back this many times will always come back."""
+"""After pods have come back this many times, we assume that they always will."""
 
 
 @attrs.define(kw_only=True)
@@ -52,12 +52,15 @@ class Drain:
 
 
 def has_to_go(pod: PodView) -> bool:
-    """Whether a removal can end this pod. The others would come back at once, or have ended."""
+    """Whether a removal has to end this pod: it is not a mirror pod, a DaemonSet pod or finished.
+
+    Mirror and DaemonSet pods would come back at once.
+    """
     return not (pod.mirror or pod.daemon or pod.finished)
 
 
 def is_completing(pod: PodView) -> bool:
-    """Whether a drain lets a pod run on until its own end."""
+    """Whether a drain waits for the pod to complete instead of evicting it (label `wait-completed`)."""
     return pod.may_complete and not pod.deleting
 
 
@@ -114,6 +117,10 @@ def drain_of(
 def _blocked(
     waited: Sequence[PodView], blocked: Sequence[BlockedEviction], known: Sequence[str]
 ) -> tuple[str, ...]:
+    """Return `namespace/name: budget` for each pod whose eviction a PodDisruptionBudget blocks.
+
+    `known` has the entries in status. They stay until their pods terminate.
+    """
     before = {entry.partition(": ")[0]: entry for entry in known}
     protectors = {entry.uid: entry.by for entry in blocked}
     entries = []
@@ -128,6 +135,7 @@ def _blocked(
 
 
 def _eviction(pod: PodView, seconds_left: int | None) -> EvictPod:
+    """Return the eviction of a pod, with its grace period capped at `seconds_left`."""
     capped = seconds_left is not None and seconds_left < pod.grace_seconds
     return EvictPod(
         namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=seconds_left if capped else None
@@ -137,7 +145,10 @@ def _eviction(pod: PodView, seconds_left: int | None) -> EvictPod:
 def forced_deletions(
     node: NodeView, pods: Sequence[PodView], returning: Sequence[ReturningPods], now: datetime
 ) -> list[DeletePod]:
-    """Return the actions that stop the work. No label exempts a pod; returning pods have a back-off."""
+    """Return the deletions that stop all pods at once.
+
+    No label exempts a pod. Pods that keep coming back are skipped during their back-off.
+    """
     waiting = {entry.owner for entry in returning if entry.times > 1 and now < entry.evicted_at}
     return [
         forced_deletion(pod, node)
@@ -171,9 +182,9 @@ def forced_deletion(pod: PodView, node: NodeView) -> DeletePod:
 
 
 def confirmed_deletion(pod: PodView) -> DeletePod:
-    """Return the action that ends a pod at once, but leaves it until its kubelet confirms the end.
+    """Return a deletion with a grace period of 1 second, so the pod stays until its kubelet confirms the end.
 
-    So no successor runs beside it, even if the host is cut off.
+    So no replacement pod runs beside it, even if the host is cut off from the network.
     """
     return DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=1)
 
@@ -195,7 +206,7 @@ class DrainHistory:
         evicted: owners of evicted pods.
         returning: pods that their owners replaced on the same Node.
         volumes: whether any pod had a PersistentVolumeClaim.
-        placed: whether any pod that has to leave was `placed`.
+        placed: whether any pod that has to leave got its `nodeName` from its creator (`PodView.placed`).
     """
 
     owners: Mapping[str, str] = attrs.field(factory=dict)
@@ -223,6 +234,7 @@ class DrainHistory:
 
 
 def _returned(owner: str, before: ReturningPods | None, now: datetime) -> ReturningPods:
+    """Count one more return of an owner's pods, and double the back-off before their next eviction."""
     times = before.times if before is not None else 0
     wait = min(FIRST_WAIT * 2 ** min(times, 10), LONGEST_WAIT)
     return ReturningPods(owner=owner, times=times + 1, evicted_at=later(now, wait))

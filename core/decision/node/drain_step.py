@@ -101,18 +101,18 @@ def evictions(context: ReconcileContext, drain: Drain, node: NodeView) -> list[E
 
 
 def after_timeout(drain: Drain, node: NodeView) -> list[DeletePod]:
-    """Return the deletions of the pods that a drain has not moved, which frees their volumes."""
+    """Return the deletions of the pods that are left when a drain times out. This frees their volumes."""
     left = [pod for pod in drain.remaining if not pod.deleting]
     return explained(map(confirmed_deletion, left), PodEndCause.DRAIN_TIMEOUT, node, left)
 
 
 def overdue_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
-    """Return the deletions after a time-out. Pods that keep coming back have the back-off of evictions."""
+    """Return the deletions of `after_timeout`, except for pods that keep coming back and are in back-off."""
     return [each for each in after_timeout(drain, node) if each.uid in drain.due]
 
 
 def evict(context: ReconcileContext, step: DrainStep, node: NodeView, between: Group | None) -> Plan:
-    """Cordon the Node, perform the caller's actions `between`, and evict the pods."""
+    """Return the plan that cordons the Node, performs the caller's actions `between`, and evicts the pods."""
     drain = step.drain
     volumes = context.obs.volumes
     held = step.state is DrainState.HELD
@@ -138,6 +138,7 @@ def evict(context: ReconcileContext, step: DrainStep, node: NodeView, between: G
 
 
 def _blocked_events(context: ReconcileContext, drain: Drain) -> tuple[Event, ...]:
+    """Return the Event that a PodDisruptionBudget blocks the drain, unless status already shows that."""
     before = context.status.shutdown.blocked_by if context.status.shutdown else ()
     if not drain.blocked_by or before:
         return ()

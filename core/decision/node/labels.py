@@ -1,4 +1,4 @@
-"""The labels by which work selects a lent Node: that it is lent, when it leaves, and its hours until then."""
+"""The labels by which pods select a lent Node: `lent`, `leaves-at`, `hours-left` and `stays-*`."""
 
 from collections.abc import Mapping
 from datetime import datetime, timedelta
@@ -27,7 +27,7 @@ _MOST_HOURS: Final = 168
 def label_upkeep(
     context: ReconcileContext, node: NodeView, notice: Notice | None
 ) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
-    """Return the action that the labels of a wanted Node need, and when its hours are one fewer."""
+    """Return the action that updates the labels of a wanted Node, and when `hours-left` next decreases."""
     end = notice.leaves_at if notice is not None else None
     hours, wakes = _hours_left(notice, context.now) if notice and context.policy.label_hours else (None, ())
     promised = node.labels.get(HOURS_LEFT)
@@ -64,7 +64,10 @@ def hour_labels(hours: int | None) -> Mapping[str, str | None]:
 
 
 def withdraw_hours(node: NodeView | None) -> tuple[SetLabels, ...]:
-    """Return the action that removes the hours from a Node that is due to leave, but not cordoned."""
+    """Return the action that removes `hours-left` and `stays-*` from a Node that is due to leave.
+
+    It is for a Node that is not cordoned yet: our cordon removes these labels itself.
+    """
     return _changes(node, NO_HOURS) if node is not None else ()
 
 
@@ -74,7 +77,7 @@ def withdraw_labels(node: NodeView) -> tuple[SetLabels, ...]:
 
 
 def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[datetime, ...]]:
-    """Return the hours that the Node is known to stay, and when they are one fewer."""
+    """Return the whole hours that the Node is known to stay, and when that number next decreases."""
     until = notice.stays_until or notice.leaves_at
     if until is None:
         return None, ()
@@ -83,7 +86,10 @@ def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[dateti
 
 
 def _hours(left: timedelta) -> int:
-    """Return the whole hours. An exact hour is rounded down too, so the label changes at the requeue."""
+    """Return the value of `hours-left` for the time `left`, rounded down.
+
+    An exact number of hours also gives the next lower one, so that the label changes at the requeue.
+    """
     return max(0, (left - _EARLY - timedelta.resolution) // _HOUR)
 
 

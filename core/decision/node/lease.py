@@ -1,4 +1,7 @@
-"""The end of a mark on a Node that must not outlast the controller. It is moved once an hour."""
+"""Expiry times on a Node, such as `awake-until`, which must run out if the controller stops.
+
+The controller renews them once an hour.
+"""
 
 from datetime import datetime, timedelta
 from typing import Final
@@ -11,7 +14,7 @@ _RENEWED_BEFORE: Final = timedelta(hours=1)
 
 
 def lease_end(present: datetime | None, now: datetime, policy: Policy) -> datetime:
-    """Return the end that the mark should have: the `present` one, until that needs its renewal."""
+    """Return the expiry time to write on the Node: `present` until its renewal is due, then a new one."""
     if not policy.renew_marks:
         return from_seconds(LAST_SECOND)
     if present is not None and now < renewal_of(present) and present <= later(now, LEASE):
@@ -20,10 +23,10 @@ def lease_end(present: datetime | None, now: datetime, policy: Policy) -> dateti
 
 
 def next_check_of(end: datetime, now: datetime, policy: Policy) -> datetime:
-    """Return when a mark with this end needs its renewal, or else ends."""
+    """Return when to renew a label or annotation that expires at `end`; `end` if no renewal lies ahead."""
     return renewal_of(end) if policy.renew_marks and now < renewal_of(end) else end
 
 
 def renewal_of(end: datetime) -> datetime:
-    """Return when a mark with this end is renewed."""
+    """Return when to renew a label or annotation that expires at `end`."""
     return later(end, -_RENEWED_BEFORE)

@@ -27,7 +27,10 @@ def leaving(
     reclaim: Reclaim | None = None,
     remedy: str = "",
 ) -> Plan:
-    """Return the plan. In an urgent removal, the reason is its cause."""
+    """Return the plan for one step of a removal, with these groups of actions.
+
+    In an urgent removal, `reason` is replaced by that of the reclaim or the kill switch.
+    """
     if context.target.manner is Manner.NOW:
         reason = (
             reasons.EMERGENCY_RECLAIM if context.goal is Goal.RECLAIMED else reasons.KILL_SWITCH_ACTIVATED
@@ -52,7 +55,7 @@ def leaving(
 
 
 def not_begun(context: ReconcileContext, shutdown: Shutdown) -> Plan:
-    """Wait for the end of a pause, or for a slot."""
+    """Return the plan for a removal that has to wait for the end of a pause, or for a slot to drain."""
     withdrawal = best_effort(*withdraw_hours(value_of(context.node)))
     if context.paused_by:
         return leaving(context, shutdown, reasons.PAUSED, paused(context.paused_by), withdrawal)

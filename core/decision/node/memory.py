@@ -25,7 +25,10 @@ def asks_to_end_pods(node: NodeView) -> bool:
 
 
 def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
-    """Return the deletions of the named pods. One that the kernel has ended still needs mark and Event.
+    """Return the deletions of the pods that the agent's heartbeat names, because the owner needs memory.
+
+    A pod that the kernel has already killed is deleted, too: it still needs the condition DisruptionTarget
+    and the Event.
 
     The agent cannot read DaemonSets, so a shortage also ends each pod whose DaemonSet does not exist.
     """
@@ -43,7 +46,10 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
 
 
 def memory_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
-    """Return the taint for a shortage. The scheduler does not see the owner's memory."""
+    """Return the NoSchedule taint while the agent reports a shortage of memory.
+
+    The scheduler does not see the memory that the owner uses.
+    """
     return (_TAINT,) if _is_short(context) else ()
 
 
@@ -64,7 +70,11 @@ def _is_short(context: ReconcileContext) -> bool:
 
 
 def _is_heard(context: ReconcileContext) -> bool:
-    """A silent agent would never take its words back. A reclaim has no AgentReady: it ends all pods."""
+    """Whether the agent's reports about memory count: the host is lent, and the agent is not silent.
+
+    A silent agent would never withdraw a report. During a reclaim the result is False, because there is no
+    AgentReady: the reclaim ends all pods anyway.
+    """
     agent = agent_readiness(context).condition if context.keeps_host else None
     return agent is not None and agent.reason != reasons.AGENT_SILENT
 

@@ -131,12 +131,12 @@ def lock_not_reported(node: str) -> str:
 
 
 def _asked(spec: ScheduledMachineSpec, programs: str, triggers: Sequence[str]) -> str:
-    """Return the text for the programs if the spec has any, and the texts of its triggers."""
+    """Join the texts of what the agent watches for: `programs` if the spec lists any, and `triggers`."""
     return " and ".join((programs, *triggers) if spec.kill_if_commands else triggers)
 
 
 def _without_agent(spec: ScheduledMachineSpec, *, lent: bool) -> str:
-    """Return what follows from an agent that does not report."""
+    """Return the part of a message that says what the consequences of a missing agent are."""
     triggers = _asked(spec, "the owner's programs", events_of(spec.triggers))
     waits = not lent and spec.reclaim is not None and spec.reclaim.away_for is not None
     risk = f"{triggers} may not give the host back"
@@ -144,7 +144,10 @@ def _without_agent(spec: ScheduledMachineSpec, *, lent: bool) -> str:
 
 
 def _pods_of(spec: ScheduledMachineSpec) -> str:
-    """Return the remedy for a missing heartbeat. An older agent needs a program to match, and a loan."""
+    """Return the part of a message that says what to check if an agent sends no heartbeat.
+
+    An older agent reports only if it has a program to match, and only during a loan.
+    """
     if spec.reclaim is not None and spec.reclaim.away_for is not None:
         return f"an agent that is too old for spec.reclaim.awayFor does not report; {_AGENT_PODS}"
     if spec.kill_if_commands:
@@ -190,11 +193,11 @@ def draining(
     recreated: Sequence[str],
     volumes_unreadable: str | None,
 ) -> str:
-    """Return the state of a drain.
+    """Return the message that describes the state of a drain.
 
     Args:
-        node: its name.
-        left: what is still on it.
+        node: the name of the Node.
+        left: the pods and volumes that are still on the Node, in words.
         protected: pods that a PodDisruptionBudget protects, with the budget.
         completing: pods whose label asks the drain to wait for their end.
         recreated: owners of pods that come back after each eviction.

@@ -68,12 +68,16 @@ def notice_of(context: ReconcileContext) -> Notice | None:
 
 
 def _opens_by(context: ReconcileContext, at: datetime) -> bool:
+    """Whether the provider is inactive now, and announces that it becomes active no later than `at`."""
     opens = context.verdict.next_transition if context.verdict.active is False else None
     return opens is not None and context.now < opens <= at
 
 
 def notice_taints(notice: Notice | None, now: datetime, kept: Sequence[Taint]) -> tuple[NodeTaint, ...]:
-    """Return the taint if it is due, or if it is among those that are `kept`: a drain may have to wait."""
+    """Return the taint `leaving` if it is due, or if `kept` already has it; else no taint.
+
+    A Node keeps the taint during its removal, because the drain may have to wait.
+    """
     due = notice is not None and notice.taint_at is not None and now >= notice.taint_at
     return (_TAINT,) if due or _has_taint(kept) else ()
 
@@ -81,7 +85,7 @@ def notice_taints(notice: Notice | None, now: datetime, kept: Sequence[Taint]) -
 def notice_events(
     context: ReconcileContext, notice: Notice | None, node: NodeView, recorded: Sequence[Taint]
 ) -> tuple[Event, ...]:
-    """Return an Event if our `recorded` taints have gained the notice since status was written."""
+    """Return the Event LeavingSoon if the taint `leaving` is in `recorded`, but not yet in status."""
     if notice is None or notice.leaves_at is None:
         return ()
     if not _has_taint(recorded) or _has_taint(context.status.applied_node_taints):

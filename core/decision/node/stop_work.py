@@ -30,19 +30,22 @@ from fivespot.core.decision.plan import best_effort
 from fivespot.core.instant import later
 
 HEAD_START: Final = 1.0
-"""Seconds."""
+"""Seconds that the removal gets to stop the pods, before the controller does so independently."""
 
 
 def stop_work(context: ReconcileContext, node: NodeView) -> Group:
-    """Return the actions that are still missing. A refused cordon does not save the pods."""
+    """Return the cordon and the pod deletions that are still needed to stop all work on the Node.
+
+    The pods are deleted even if the cordon fails.
+    """
     return best_effort(*cordon(context, node), *pod_deletions(context, node))
 
 
 def pod_deletions(context: ReconcileContext, node: NodeView) -> list[DeletePod]:
-    """Return the deletions of the pods that still run.
+    """Return the deletions that stop the running pods at once.
 
-    Without a reset, nothing else ends their containers. So each pod stays until its kubelet confirms its
-    end, and the back-off of one that keeps coming back does not grow.
+    On a host without a reset, only the kubelet ends their containers. So there each pod stays until its
+    kubelet confirms its end, and the back-off of a pod that keeps coming back does not grow.
     """
     if context.is_reset:
         deletions = forced_deletions(node, context.pods, context.obs.returning, context.removal_time)
@@ -60,12 +63,15 @@ def stop_times(context: ReconcileContext) -> list[tuple[PodView, datetime]]:
 
 
 def first_seen(context: ReconcileContext, pod: PodView) -> datetime:
-    """Return when a pod was first seen, by the clock of the removal."""
+    """Return when the controller first saw a pod, on the clock of `context.removal_time`."""
     return later(context.removal_time, -context.obs.pod_ages.get(pod.uid, timedelta()))
 
 
 def back_off(context: ReconcileContext, pod: PodView, longest: timedelta) -> list[ReturningPods]:
-    """Return the back-off of a pod's owner, if it has one. Newer pods do not prolong it beyond `longest`."""
+    """Return the back-off entry of the pod's controller, as a list of at most one.
+
+    The back-off ends at most `longest` after this pod was first seen, so newer pods cannot prolong it.
+    """
     end = later(first_seen(context, pod), longest)
     owner = controller_of(pod)
     found = [entry for entry in context.obs.returning if entry.owner == owner]
@@ -86,7 +92,10 @@ class StopState(Enum):
 
 @attrs.frozen
 class StopStep:
-    """The state of a reclaim and its new status. `until` ends STOPPING; `empty`: no pod has to go."""
+    """The state of a reclaim, with the new `status.shutdown` and `status.reclaim`.
+
+    `until` is when the state STOPPING ends. `empty` is true if no pod is left that has to go.
+    """
 
     state: StopState
     shutdown: Shutdown
@@ -96,7 +105,7 @@ class StopStep:
 
 
 def stop_step(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) -> StopStep:
-    """Return the state of a reclaim whose Node was read."""
+    """Return how far a reclaim has come in stopping the pods of its Node."""
     obs = context.obs
     now = context.removal_time
     pods = value_of(context.obs.pods)

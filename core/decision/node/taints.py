@@ -21,9 +21,11 @@ from fivespot.core.names import APPLIED_TAINTS
 
 @attrs.define(kw_only=True)
 class TaintPlan:
-    """The Node's new taints, which of them are ours, and the taints of others that conflict with the spec.
+    """The result of merging the wanted taints into those of a Node.
 
-    `changed` says whether anything has to be written, and `wanted` how many taints the spec asks for.
+    `taints` is the Node's new list, `applied` has those that are ours, and `conflicts` the taints of others
+    that conflict with the spec. `changed` says whether anything has to be written, and `wanted` how many
+    taints the spec asks for.
     """
 
     taints: tuple[FoundTaint, ...]

@@ -26,7 +26,10 @@ _NETWORK_START: Final = timedelta(minutes=2)
 
 
 def with_node_that_takes_no_pods(context: ReconcileContext, plan: Plan) -> tuple[Plan, datetime | None]:
-    """Return the plan with NodeUndisturbed for such a Node, and when time alone may change that."""
+    """Add the condition NodeUndisturbed to a plan if a pressure taint or a foreign cordon keeps pods away.
+
+    Return the plan, and the time at which the condition may change through time alone.
+    """
     if (node := value_of(context.node)) is None:
         return plan, None
     pressure, wake_at = _pressure_on(context, node)
@@ -35,6 +38,7 @@ def with_node_that_takes_no_pods(context: ReconcileContext, plan: Plan) -> tuple
 
 
 def _foreign_cordon(plan: Plan, node: NodeView) -> ConditionState | None:
+    """Return NodeUndisturbed as False if a lent Node has a cordon that 5-Spot did not set."""
     if plan.state is not Existence.JOINED or not node.unschedulable or CORDONED_BY in node.annotations:
         return None
     text = (
@@ -45,6 +49,7 @@ def _foreign_cordon(plan: Plan, node: NodeView) -> ConditionState | None:
 
 
 def _pressure_on(context: ReconcileContext, node: NodeView) -> tuple[ConditionState | None, datetime | None]:
+    """Return NodeUndisturbed as False if a lent Node has a pressure taint, and when to check again."""
     if not (node.ready and context.target.up and context.keeps_host):
         return None, None
     wake_at = None
@@ -58,7 +63,10 @@ def _pressure_on(context: ReconcileContext, node: NodeView) -> tuple[ConditionSt
 
 
 def _network_due_at(context: ReconcileContext, node: NodeView, taint: FoundTaint) -> datetime | None:
-    """Return when the network plugin should have started. A time far in the future is from a wrong clock."""
+    """Return by when the network plugin should have started; None if unknown.
+
+    Start times far in the future are ignored, because they come from a wrong clock.
+    """
     starts = (context.loan_began, node.ready_changed_at, instant_or_none(taint.time_added))
     believed = [at for at in starts if at is not None and at - context.now <= _NETWORK_START]
     return later(max(believed), _NETWORK_START) if believed else None

@@ -48,7 +48,10 @@ from fivespot.core.protocol.keys import NodeStep
 
 
 def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
-    """Extend a plan by the differences between the wanted and the observed Node, and by their report."""
+    """Extend a plan by the actions that bring the Node's taints, labels, cordon and agent up to date.
+
+    The plan also gets the taints for status, and the Events.
+    """
     if (node := context.joined) is None:
         return plan if plan.closes else attrs.evolve(plan, taints=_taints_without_node(context))
     steps = actions_in(plan.groups)
@@ -100,14 +103,20 @@ def _extended(plan: Plan, actions: tuple[Action, ...], wakes: tuple[datetime, ..
 def _labels(
     context: ReconcileContext, node: NodeView, notice: Notice | None, *, closes: bool
 ) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
-    """Return the change of labels, and when the next is due. The removal itself withdraws the hours."""
+    """Return the action that updates the Node's labels, and when the next update is due.
+
+    While the Node `closes`, there is none: the removal itself removes the labels with the hours.
+    """
     if not context.keeps_host:
         return withdraw_labels(node), ()
     return ((), ()) if closes else label_upkeep(context, node, notice)
 
 
 def _lower_keep(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """Lower a `kept-until` beyond a week. An older admission policy refuses that, so it goes last."""
+    """Return the patch that lowers the Node's `kept-until` if it is more than a week ahead.
+
+    An older admission policy refuses this patch, so it comes after all other upkeep.
+    """
     if (until := context.facts.need.host.kept_until) is None or until == keys.KEPT_UNTIL.on(node):
         return ()
     mark = {keys.KEPT_UNTIL.name: format_instant(until)}
@@ -129,7 +138,7 @@ def _set_taints(node: NodeView, plan: TaintPlan | None) -> tuple[SetTaints, ...]
 def _taint_plan(
     context: ReconcileContext, node: NodeView, notice: Notice | None, *, closes: bool
 ) -> TaintPlan | None:
-    """Return None if no taint is wanted, and none is recorded as ours."""
+    """Return the merge of all wanted taints into the Node's; None if none is wanted or recorded as ours."""
     spec = context.machine.spec
     recorded = applied_taints(node.annotations)
     if spec is None:
@@ -154,6 +163,7 @@ def _harmless_in_drain(taints: tuple[NodeTaint, ...], node: NodeView) -> tuple[N
 
 
 def _taints_without_node(context: ReconcileContext) -> Taints | None:
+    """Return what status reports about the taints while the Node does not exist yet."""
     spec = context.machine.spec
     if spec is None or isinstance(context.node, Unknown):
         return None

@@ -18,13 +18,15 @@ from fivespot.core.protocol.request import KEEP_REASON, PRESENCE_REASON, Request
 
 @attrs.frozen(kw_only=True)
 class Ends:
-    """The events that end a cause; the first one counts. A release ends each hold, too.
+    """The events that end a hold, or another cause for which the owner has the host.
+
+    The first one that happens counts. A release also ends any hold.
 
     Attributes:
-        at: an instant.
-        next_window: the provider's next window.
-        absence: an absence of the owner of this length.
-        keeping: the end of `5spot-agent request --until`.
+        at: the time at which the cause ends.
+        next_window: whether the provider's next window ends it.
+        absence: how long the owner must be away to end it.
+        keeping: whether it ends at the time given to `5spot-agent request --until`.
     """
 
     at: datetime | None = None
@@ -34,7 +36,7 @@ class Ends:
 
     @property
     def owner_event(self) -> str:
-        """The event by which the owner's side ends the cause, in words; empty without one."""
+        """The owner's absence or chosen time that ends the cause, in words; empty if neither does."""
         if self.absence:
             return messages.away(self.absence.text)
         return messages.NAMED_TIME if self.keeping else ""
@@ -46,7 +48,7 @@ class Ends:
 
     @property
     def reason_for_host(self) -> str | None:
-        """The reason for the copy of a hold on its Node. It only says what ends the hold."""
+        """The reason to write in the hold's copy on the Node. It reveals only what ends the hold."""
         return PRESENCE_REASON if self.absence else KEEP_REASON if self.keeping else None
 
 
@@ -79,7 +81,7 @@ def is_released(machine: MachineView, now: datetime) -> bool:
 
 
 def follow_host(machine: MachineView, host: HostReport, hold: Reclaim, now: datetime) -> Reclaim:
-    """Return the record of a hold with what its host reports now. `ownerDoneAt` records the end."""
+    """Return the hold with `ownerDoneAt` set if the host reports that the owner's absence or keep ends it."""
     ends = ends_of_hold(machine, hold.reason)
     done = (ends.absence and host.is_away) or (ends.keeping and host.is_read and host.kept_until is None)
     return attrs.evolve(hold, owner_done_at=now) if done else hold

@@ -1,4 +1,4 @@
-"""What a host says about its owner. Only a Node that stays registered can say anything between two loans."""
+"""What a host reports about its owner. Between two loans, only a plain Node can report anything."""
 
 from datetime import datetime
 from typing import Final, NamedTuple
@@ -12,14 +12,15 @@ from fivespot.core.protocol.request import RequestCause, cause_in
 
 
 class HostReport(NamedTuple):
-    """The report.
+    """What a plain Node and its agent report about the owner of the host.
 
     Attributes:
         kept_until: the end of `5spot-agent request --until`; None if no such request applies.
         waiting: why `spec.reclaim.awayFor` keeps the Node closed; empty if it does not.
         is_read: whether the Node was read, so that it would show such a request.
         is_away: whether the agent has confirmed an absence of `awayFor` since the last loan.
-        check_at: when the question may need its renewal, or when it or its answer expires.
+        check_at: when to requeue: `wanted-until` may need its renewal then, or it or the agent's reply
+            expires.
     """
 
     kept_until: datetime | None = None
@@ -33,7 +34,7 @@ SILENT: Final = HostReport()
 
 
 def last_report(machine: MachineView, now: datetime) -> HostReport:
-    """Return what status has of a Node that cannot be read."""
+    """Return the last known report, rebuilt from status, for a Node that cannot be read."""
     until = stored_keeping(machine)
     intent = machine.intent
     waits = intent.away_for is not None and machine.status.decided_by == Decider.OWNER.value
@@ -42,7 +43,10 @@ def last_report(machine: MachineView, now: datetime) -> HostReport:
 
 
 def stored_keeping(machine: MachineView) -> datetime | None:
-    """Return the end of `request --until` in status. 0.4.0 stored it only if it decided, and elsewhere."""
+    """Return the end of the owner's `request --until` according to status; None without one.
+
+    Release 0.4.0 stored it in `nextTransition`, and only while the keep decided the target.
+    """
     status = machine.status
     if status.kept_until is not None or not machine.intent.node_name:
         return status.kept_until

@@ -17,20 +17,20 @@ from fivespot.core.protocol.request import Request
 
 
 class OwnerCause(NamedTuple):
-    """One cause, in a sentence and with its ends."""
+    """One cause for which the owner has the host: a sentence for people, and the events that end it."""
 
     message: str
     ends: Ends
 
 
 class OwnerNeed(NamedTuple):
-    """The causes, strongest first. None stands for one that does not apply.
+    """The causes for which the owner has the host, strongest first. Each is None if it does not apply.
 
     Attributes:
         reclaim: a request, its reclaim, or the hold after it.
-        keeping: `5spot-agent request --until`.
+        keeping: a keep, which the owner sets with `5spot-agent request --until`.
         presence: with `awayFor`, the owner is there, or no agent has said otherwise.
-        host: the report that they follow from.
+        host: the host's report, from which `keeping` and `presence` are derived.
     """
 
     reclaim: OwnerCause | None
@@ -40,7 +40,7 @@ class OwnerNeed(NamedTuple):
 
     @property
     def after_release(self) -> str:
-        """The causes that no operator can end, in words; empty without one."""
+        """The causes that remain after an operator releases the hold, in words; empty without any."""
         return "; ".join([it.message for it in (self.keeping, self.presence) if it])
 
     @property
@@ -50,22 +50,22 @@ class OwnerNeed(NamedTuple):
 
 
 def not_before(kept_until: datetime | None, at: datetime | None) -> datetime | None:
-    """Return the earliest time of a change that is announced for `at`: not before the owner's end."""
+    """Return `at`, postponed to the end of the owner's keep if that is later; None if `at` is None."""
     return at and max(at, kept_until or at)
 
 
 def loan_after_keep(
     kept_until: datetime | None, at: datetime | None, *, is_active: bool, changes_at: datetime | None
 ) -> datetime | None:
-    """Return the time of a loan that is announced for `at`, put off until the owner's end.
+    """Return when a loan that is announced for `at` can begin, postponed to the end of the owner's keep.
 
     It is None unless the schedule is known to be active then: a provider announces only its next change.
 
     Args:
         kept_until: the end of `request --until`.
-        at: when the deciding step ends.
+        at: when the rule that now keeps the machine out ends.
         is_active: the answer of the schedule, or of an override that replaces it.
-        changes_at: its next change.
+        changes_at: when that answer changes next.
     """
     at = not_before(kept_until, at)
     if at is None or kept_until is None:
@@ -75,7 +75,7 @@ def loan_after_keep(
 
 
 def need_of(machine: MachineView, host: HostReport, requested: Request | None, now: datetime) -> OwnerNeed:
-    """Return the need. `requested` is a request that starts a reclaim now."""
+    """Return all causes for which the owner has the host. `requested` is a request that starts a reclaim."""
     record = machine.status.reclaim
     intent = machine.intent
     reclaim = keeping = presence = None
@@ -94,7 +94,10 @@ def need_of(machine: MachineView, host: HostReport, requested: Request | None, n
 
 
 def stored_need(machine: MachineView, now: datetime) -> OwnerNeed:
-    """Return the need as far as status shows it. Only the Node can show that the owner is away."""
+    """Return the causes for which the owner has the host, from status alone.
+
+    With `awayFor`, the owner counts as present: only the Node can show that the owner is away.
+    """
     away_for = machine.intent.away_for
     waiting = messages.opens_when_away(away_for.text) if away_for else ""
     return need_of(machine, last_report(machine, now)._replace(waiting=waiting), None, now)

@@ -14,11 +14,11 @@ from fivespot.core.api.machine_status import Reclaim
 from fivespot.core.decision.context import ReconcileContext
 
 LEAST_GAP: Final = timedelta(hours=1)
-"""After a shorter time of being inactive, the same window goes on."""
+"""The provider must be inactive for this long before its next active answer counts as a new window."""
 
 
 def follow_provider(context: ReconcileContext, hold: Reclaim) -> Reclaim:
-    """Return the record of a hold with what the provider answers now."""
+    """Return the hold with `inactiveSince` and `windowOpenedAt` updated from the provider's answer."""
     if context.machine.intent.rejoin is not Rejoin.NEXT_WINDOW:
         return attrs.evolve(hold, inactive_since=None, window_opened_at=None)
     since = hold.inactive_since
@@ -35,12 +35,16 @@ def follow_provider(context: ReconcileContext, hold: Reclaim) -> Reclaim:
 
 
 def _inactive_since(context: ReconcileContext, hold: Reclaim) -> datetime:
+    """Return the best estimate of when the provider became inactive."""
     spot = context.spot
     seen = spot.last_transition_time if spot.ignored_answer is None else None
     return _changed_after(context, hold.observed_at or context.now) or seen or context.now
 
 
 def _changed_after(context: ReconcileContext, after: datetime) -> datetime | None:
-    """Return the provider's `lastTransitionTime` if plausible. The controller may have been down then."""
+    """Return the provider's `lastTransitionTime` if it lies between `after` and now; else None.
+
+    It is better than our own time, because the controller may have been down at the change.
+    """
     changed = context.verdict.last_transition
     return changed if changed is not None and after < changed <= context.now else None

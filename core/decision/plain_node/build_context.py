@@ -44,7 +44,10 @@ def needs_pods(machine: MachineView, node: NodeView) -> bool:
 
 
 def is_idle(machine: MachineView, node: NodeView) -> bool:
-    """Return whether no drain waits for the pods. A Node that is about to open counts, which saves a list."""
+    """Whether the Node's pods are only monitored, and no drain waits for them.
+
+    That is so on a closed Node. A Node that is about to open counts as idle, too, which saves a list request.
+    """
     opening = has_taint(node) and not node.unschedulable
     return machine.status.shutdown is None and (opening or _is_back(machine, node))
 
@@ -90,12 +93,16 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
 
 
 def _ours(machine: MachineView, found: Known[NodeView]) -> NodeView | None:
+    """Return the Node if it was found and the machine may touch it; else None."""
     node = value_of(found)
     return node if node is not None and refusal(machine.metadata, node) is None else None
 
 
 def _lent_since(obs: Observation, ours: NodeView | None, now: datetime) -> datetime | None:
-    """Return since when the host is lent. A Node that is open at first sight is lent from then on."""
+    """Return when the present loan began; None if the host is not lent.
+
+    A Node that is already open when we first see it counts as lent from that moment.
+    """
     stored = obs.machine.status.lent_since
     seen = value_of(obs.node)
     if isinstance(obs.node, Unknown):
@@ -109,7 +116,10 @@ def _lent_since(obs: Observation, ours: NodeView | None, now: datetime) -> datet
 
 
 def _is_back(machine: MachineView, node: NodeView) -> bool:
-    """Whether the host is its owner's. The loss of the taint begins no loan on a Node that we have closed."""
+    """Whether the host is back with its owner: the Node is closed, and its loan has ended.
+
+    This stays true if another program removes our taint from a Node that we have closed.
+    """
     if is_closed(node):
         return True
     ended = CLAIMED_BY in node.annotations and LENT_SINCE not in node.annotations

@@ -14,7 +14,10 @@ from fivespot.core.decision.records import last_node, reclaim_record
 
 
 def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason: str, message: str) -> Plan:
-    """Return the plan. Where the taint has failed, it adds a cordon, and it ends and reports the pods."""
+    """Return the plan for a Node that stays closed: it ends and reports the pods that must not run there.
+
+    If our taint was removed or has not kept pods out, the plan sets it again and adds a cordon.
+    """
     urgent = pods.must_end_now(context, node)
     unwanted = pods.unwanted(context)
     may_act = urgent or context.paused_by is None
@@ -37,7 +40,7 @@ def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason:
 def keep(
     context: PlainContext, node: NodeView, state: Existence, reason: str, message: str, *, close: bool = False
 ) -> Plan:
-    """Claim the Node, or `close` it again."""
+    """Return a plan that only updates our claim on the Node. With `close`, it also taints and cordons it."""
     claim = steps.close(context, node) if close else ()
     claim = claim or (
         steps.claim(context, node) if context.paused_by is None else steps.annotate_pods(context, node)

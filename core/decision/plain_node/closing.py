@@ -37,7 +37,7 @@ _NO_PROVIDER: Final = (reasons.PROVIDER_NOT_FOUND, reasons.PROVIDER_CRD_NOT_INST
 
 
 def plan_closing(context: PlainContext, node: NodeView) -> Plan:
-    """Return the next step."""
+    """Return the plan for the next step of giving back a lent Node that is no longer wanted."""
     shutdown = current_removal(context)
     if context.is_due_back_now:
         return _stop(context, shutdown, node)
@@ -60,7 +60,7 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
 
 
 def has_begun(shutdown: Shutdown, node: NodeView) -> bool:
-    """Whether a removal has closed the Node. An urgent one may have only cordoned it."""
+    """Whether a removal has already closed the Node. An urgent removal may have only cordoned it."""
     signs = shutdown.remaining_pods is not None or steps.has_our_cordon(node)
     return bool(shutdown.cordoned) or (shutdown.manner is Manner.GRACEFUL and signs)
 
@@ -86,7 +86,10 @@ def awaits_first_answer(target: Target, verdict: Verdict) -> bool:
 
 
 def _awaits_answer(context: PlainContext, step: DrainStep, node: NodeView) -> Plan | None:
-    """Spare the pods while a new provider may still answer. It is often applied together with the machine."""
+    """Return a plan that delays the evictions while a new provider may still give its first answer.
+
+    A provider is often applied together with its machine. Return None if there is no reason to wait.
+    """
     started = step.shutdown.started_at
     deadline = step.shutdown.drain_deadline
     if not awaits_first_answer(context.target, context.verdict):
@@ -100,6 +103,7 @@ def _awaits_answer(context: PlainContext, step: DrainStep, node: NodeView) -> Pl
 
 
 def _without_pods(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
+    """Return the plan that waits until the Node's pods can be listed."""
     pods = context.obs.pods
     why = pods if isinstance(pods, Unknown) else Unknown(reasons.NODE_DRAINING, "they are being listed")
     plan = leaving(context, shutdown, why.reason, messages.pods_unreadable(node.name, why.why))
@@ -107,6 +111,7 @@ def _without_pods(context: PlainContext, shutdown: Shutdown, node: NodeView) -> 
 
 
 def _empty(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
+    """Return the plan that ends the loan of a drained Node."""
     ready = condition(context.status.conditions, reasons.READY)
     end = required(*(cut_short(context, node) or steps.give_back(context, node, reclaim_record(context))))
     if ready is not None and ready.reason == reasons.NODE_DRAIN_TIMED_OUT:
@@ -128,7 +133,10 @@ def _timed_out(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
 
 
 def _stop(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
-    """Close the Node and delete its pods at once, even during a pause. A refused taint saves no pod."""
+    """Return the plan that closes the Node and deletes its pods at once, even during a pause.
+
+    The pods are deleted even if the API server refuses the taint.
+    """
     request = context.facts.requested
     pods = context.obs.pods
     text = context.target.why

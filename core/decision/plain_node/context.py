@@ -11,7 +11,7 @@ from fivespot.core.names import RECLAIM_HOLD
 
 @attrs.define(kw_only=True, eq=False)
 class PlainContext(ReconcileContext):
-    """The context.
+    """The context of a reconcile for a machine with a plain Node.
 
     Attributes:
         lent_since: the beginning of the loan; as in status if the Node cannot be read.
@@ -30,11 +30,14 @@ class PlainContext(ReconcileContext):
 
     @property
     def loan_began(self) -> datetime | None:
-        """`lent_since`."""
+        """When the present loan began; None without one."""
         return self.lent_since
 
     @property
     def hold_on_host(self) -> str | None:
-        """The annotation of a closed Node. If a person has opened the Node since, its hold is over."""
+        """The copy of a hold in the annotation of a closed Node; else None.
+
+        If a person has opened the Node since, its hold is over.
+        """
         node = self.joined
         return node.annotations.get(RECLAIM_HOLD) if node is not None and not self.keeps_host else None

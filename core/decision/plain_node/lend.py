@@ -30,7 +30,7 @@ _NEVER_HAD_ACCESS: Final = CHILD_OUT_OF_REACH - {reasons.CHILD_CLUSTER_UNREACHAB
 
 
 def plan_for(context: PlainContext) -> Plan:
-    """Return the plan."""
+    """Return the plan for a plain Node, chosen by whether it is readable, ours, lent and wanted."""
     node = context.joined
     if isinstance(context.node, Unknown):
         plan = _unreadable(context, context.node)
@@ -49,18 +49,22 @@ def plan_for(context: PlainContext) -> Plan:
 
 
 def tends_node(context: PlainContext) -> bool:
-    """Whether the Node is ours. Before its claim, a second machine could undo each of our changes."""
+    """Whether this machine may do the upkeep of the Node.
+
+    If a second machine names the same Node, the upkeep waits for the claim. Otherwise the two could undo each
+    other's changes.
+    """
     node = context.joined
     return node is not None and (CLAIMED_BY in node.annotations or not context.obs.same_host)
 
 
 def node_to_stop(context: PlainContext) -> NodeView | None:
-    """Return the Node on which no work may run any more; None if there is none, or if it is closed."""
+    """Return the Node whose pods must be stopped at once; None if there is none, or if it is closed."""
     return context.joined if context.is_due_back_now and context.keeps_host else None
 
 
 def _with_taints_of_others(context: PlainContext, plan: Plan) -> Plan:
-    """Extend a plan by the report of a taint that is missing, or that keeps a woken Node out of use."""
+    """Add NodeUndisturbed to a plan if our taint was removed, or a Ready Node has `out-of-service`."""
     if (node := context.joined) is None:
         return plan
     if context.stripped:
@@ -73,7 +77,10 @@ def _with_taints_of_others(context: PlainContext, plan: Plan) -> Plan:
 
 
 def _with_silent_host(context: PlainContext, node: NodeView, plan: Plan) -> Plan:
-    """Report a host that is off while only its agent's answer could end its hold."""
+    """Make the plan report NodeNotReady if we wait for the agent's reply, and the host is off.
+
+    Only that reply could end the hold.
+    """
     if node.ready or not is_asked(node, context.now):
         return plan
     text = f"{messages.closed_until_ready(node.name)}; {plan.message}"
@@ -81,7 +88,10 @@ def _with_silent_host(context: PlainContext, node: NodeView, plan: Plan) -> Plan
 
 
 def _returned(context: PlainContext, plan: Plan) -> Plan:
-    """Extend the plan for a host that is back: a reclaim becomes a hold, and names its survivors."""
+    """Extend the plan for a host that is back with its owner: turn a finished reclaim into a hold.
+
+    The hold lists the pods that still run.
+    """
     record, events = hold_after_reclaim(context)
     running: tuple[str, ...] = ()
     if record is not None and held(record) and context.joined is not None:
@@ -115,6 +125,7 @@ def _as_stored(context: PlainContext, state: Existence | None, reason: str, mess
 
 
 def _unreadable(context: PlainContext, why: Unknown) -> Plan:
+    """Return the plan for a Node that cannot be read: report why, and keep the stored loan."""
     name = context.machine.intent.node_name
     status = context.status
     # The first list may only be slow. The conditions report a fault in any case.
@@ -151,7 +162,10 @@ def _left_alone(context: PlainContext) -> Plan:
 
 
 def _leave(context: PlainContext, node: NodeView) -> Plan:
-    """Remove the finalizer of a deleted machine. Its Node stays closed, or it would be lent for ever."""
+    """Return the plan for a deleted machine: wait for the pods, clean up the Node, remove the finalizer.
+
+    The Node stays closed. Otherwise it would be lent for ever.
+    """
     unread = isinstance(context.obs.pods, Unknown) and context.status.last_node is not None
     if unread or pods.need_us(context, node):
         text = messages.awaits_pods(node.name)
@@ -173,7 +187,11 @@ def _leave(context: PlainContext, node: NodeView) -> Plan:
 
 
 def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
-    """Extend the plan of a deleted machine. After too long, remove its finalizer, or tell the user how."""
+    """Add a time-out to the plan of a machine that is being deleted.
+
+    After it, the plan removes our finalizer if the policy allows that and the Node is closed. Otherwise it
+    tells the user how to remove it.
+    """
     meta = context.machine.metadata
     drop = drop_finalizer(context)
     if drop is None or meta.deleting_since is None or context.paused_by is not None or plan.confirm:

@@ -50,12 +50,15 @@ def keep_lent(context: PlainContext, node: NodeView) -> Plan:
 
 
 def is_out_of_service(node: NodeView) -> bool:
-    """Whether a Node is back, but still has the taint by which a person has freed its pods."""
+    """Whether a Node is Ready again, but still has the taint `out-of-service` that a person has set."""
     return node.ready and any(taint.key == OUT_OF_SERVICE for taint in node.taints)
 
 
 def _obstacle(context: PlainContext, node: NodeView) -> Obstacle | None:
-    """Return why the Node keeps its taint. It opens only if it can be taken back."""
+    """Return why the Node cannot be opened yet; None if it can.
+
+    A Node is opened only if the controller could also take it back.
+    """
     if (obstacle := obstacle_to_loan(context)) is not None:
         return obstacle
     if isinstance(unread := context.obs.pods, Unknown):
@@ -66,6 +69,7 @@ def _obstacle(context: PlainContext, node: NodeView) -> Obstacle | None:
 
 
 def _open(context: PlainContext, node: NodeView) -> Plan:
+    """Return the plan for a lent Node that still has our taint: remove the taint once nothing is awaited."""
     if (obstacle := _obstacle(context, node)) is not None:
         plan = keep(context, node, Existence.JOINING, obstacle.reason, obstacle.message)
         return attrs.evolve(plan, if_stalled=obstacle.if_stalled)
@@ -79,7 +83,10 @@ def _open(context: PlainContext, node: NodeView) -> Plan:
 
 
 def _scan_until(context: PlainContext, node: NodeView) -> datetime | None:
-    """Return until when to wait for the agent. Only `requireAgent` waits for ever, by a taint of its own."""
+    """Return until when to wait for the agent's first heartbeat before opening the Node; None for no wait.
+
+    Only `requireAgent` waits without a limit, and it uses a taint of its own for that.
+    """
     since = context.lent_since
     if since is None or not _has_agent(context) or AGENT_HEARTBEAT in node.annotations:
         return None

@@ -49,7 +49,11 @@ class _State(Enum):
 
 
 class _Seen(NamedTuple):
-    """`away`: the heartbeat answers the present question with it. `too_late`: the end of an opening."""
+    """The input of the rules in `_OWNER_WAITS`.
+
+    `away` is true if the agent's heartbeat replies to the present ask that the owner is away. `too_late` is
+    when a Node that is about to open stops waiting for its agent.
+    """
 
     obs: Observation
     node: NodeView
@@ -59,23 +63,27 @@ class _Seen(NamedTuple):
 
 
 def _while_closed(it: _Seen) -> bool:
+    """Whether a closed Node waits for its owner: it does until the agent reports that the owner is away."""
     # No agent can be asked on a Node that is not Ready, or during a pause. The gate reports these.
     paused = names.PAUSED in it.obs.machine.metadata.annotations and not is_asked(it.node, it.now)
     return it.node.ready and not paused and not (it.away and has_taint(it.node))
 
 
 def _while_opening(it: _Seen) -> bool:
+    """Whether an opening is called off, because the agent has not repeated in time that the owner is away."""
     in_time = it.too_late is not None and it.now < it.too_late
     return not (in_time and (it.away or keys.HEARTBEAT.on(it.node) is None))
 
 
 def _while_open(it: _Seen) -> bool:
+    """Whether an open Node must close: we did not open it, its host stops, or its agent ignores a trigger."""
     return (
         names.LENT_SINCE not in it.node.annotations or announces_stop(it.node) or _keeps_ignoring_trigger(it)
     )
 
 
 def _keeps_ignoring_trigger(it: _Seen) -> bool:
+    """Whether the agent has left a trigger of the spec unconfirmed for too long."""
     spec = it.obs.machine.spec
     if spec is None or not (ignored := ignored_triggers(spec.triggers, it.node)):
         return False
@@ -88,6 +96,7 @@ def _keeps_ignoring_trigger(it: _Seen) -> bool:
 
 
 def _while_draining(it: _Seen) -> bool:
+    """Whether the drain continues: only a fresh report that the owner is away cancels it."""
     beat = it.obs.heartbeat
     removal = it.obs.machine.status.shutdown
     if not it.away or beat is None or not beat.renewed or beat.age >= _ANSWER_COUNTS:
@@ -108,7 +117,10 @@ _OWNER_WAITS: Final[Mapping[_State, Callable[[_Seen], bool]]] = {
 def owner_facts(
     obs: Observation, node: NodeView | None, since: datetime | None, now: datetime, policy: Policy
 ) -> HostReport:
-    """Return what our Node says. `since` is the beginning of its loan, and None without one."""
+    """Return what the Node's annotations and its agent report about the owner.
+
+    `since` is when the loan began; None if the host is not lent.
+    """
     machine = obs.machine
     away_for = obs.machine.intent.away_for
     if node is None:
@@ -147,7 +159,10 @@ def _state_of(machine: MachineView, node: NodeView, since: datetime | None) -> _
 
 
 def _kept_until(machine: MachineView, node: NodeView, now: datetime) -> datetime | None:
-    """Return the owner's end, at most a week from now. An agent's clock may have been wrong."""
+    """Return when the owner's keep ends, from the Node's `kept-until`; None if no keep applies.
+
+    The result is capped at a week from now, because the agent's clock may have been wrong.
+    """
     if (until := keys.KEPT_UNTIL.on(node)) is None or until <= now:
         return None
     # The end in status has passed this check before. If it fails now, our own clock was set back.
@@ -158,7 +173,7 @@ def _kept_until(machine: MachineView, node: NodeView, now: datetime) -> datetime
 
 
 def _answer(machine: MachineView, node: NodeView, now: datetime) -> Heartbeat | None:
-    """Return the heartbeat if it answers the present question."""
+    """Return the heartbeat if it is a valid reply to the present ask whether the owner is away; else None."""
     spec = machine.spec
     away_for = machine.intent.away_for
     beat = keys.HEARTBEAT.on(node)

@@ -35,17 +35,26 @@ from fivespot.core.protocol.pods import ClosedPods
 
 
 def unwanted(context: PlainContext) -> list[PodView]:
-    """Return the pods that must not stay. The label that skips drains spares a pod, but not from a kill."""
+    """Return the pods that must not stay on a closed Node.
+
+    The label that skips drains exempts a pod, except under the kill switch.
+    """
     return [attrs.evolve(pod, skips_drain=False) for pod in _to_go(context) if not _is_spared(context, pod)]
 
 
 def must_end_now(context: PlainContext, node: NodeView) -> bool:
-    """Whether nothing protects the pods of a closed Node. A request starts no hold there, but it counts."""
+    """Whether the pods of a closed Node are deleted at once, without regard to disruption budgets.
+
+    A reclaim request has this effect, although it starts no hold on a closed Node.
+    """
     return _request_applies(context, node) or context.is_due_back_now
 
 
 def _request_applies(context: PlainContext, node: NodeView) -> bool:
-    """Whether the Node has a request for its present pods. One that is older than all of them is stale."""
+    """Whether the Node has a reclaim request that applies to its present pods.
+
+    A request that is older than all of these pods is stale.
+    """
     if not context.machine.intent.reclaim_enabled or request_on(node) is None:
         return False
     if context.stripped or _invites_requests(node) or (at := node.requested_at) is None:
@@ -66,6 +75,7 @@ def pod_annotations(context: PlainContext, node: NodeView) -> Mapping[str, str |
 
 
 def _invites_requests(node: NodeView) -> bool:
+    """Whether the Node's `has-pods` tells the agent that a reclaim request would end a pod sooner."""
     return keys.HAS_PODS.on(node) is ClosedPods.STOPPABLE
 
 
@@ -83,7 +93,7 @@ def _closed_pods(context: PlainContext, node: NodeView) -> ClosedPods | None:
 
 
 def cut_short(context: PlainContext, node: NodeView) -> list[DeletePod]:
-    """Return the deletions that shorten the grace periods on a Node that does not answer.
+    """Return the deletions that shorten the grace periods of terminating pods on an unreachable Node.
 
     This helps if the woken kubelet lists its pods. If it replays its watch, it keeps the first period, so
     these pods do not count as forced.
@@ -95,7 +105,7 @@ def cut_short(context: PlainContext, node: NodeView) -> list[DeletePod]:
 def next_ends(
     context: PlainContext, node: NodeView, *, urgent: bool
 ) -> tuple[list[EvictPod | DeletePod], list[datetime]]:
-    """Return what ends the unwanted pods now, and when to look again."""
+    """Return the evictions and deletions of unwanted pods that are due now, and the times to requeue."""
     ends: list[EvictPod | DeletePod] = [*cut_short(context, node)]
     pods = unwanted(context)
     now = context.removal_time
@@ -115,7 +125,10 @@ def next_ends(
 
 
 def need_us(context: PlainContext, node: NodeView) -> bool:
-    """Whether a pod would stay, or run longer than it may, if the machine were gone now."""
+    """Whether a deleted machine must keep its finalizer, because the controller still has pods to end.
+
+    Without the controller, such a pod would stay on the Node, or run longer than it may.
+    """
     hopeless = {entry.owner for entry in context.obs.returning if entry.times >= NEVER_GONE}
     return bool(cut_short(context, node)) or any(
         not pod.deleting or (pod.has_long_grace and context.removal_time < _deadline(context, pod))
@@ -149,7 +162,10 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
 
 
 def _arrived(context: PlainContext, node: NodeView, pods: list[PodView]) -> str:
-    """Return a message about the pods that the taint has not kept out. Those of the last loan terminate."""
+    """Return a message about the pods that arrived in spite of our taint; empty without any.
+
+    Pods of the last loan are not named: they are already terminating.
+    """
     # Pods that keep coming back go by their owner, or each of them would cause a new status and an Event.
     back = {entry.owner for entry in context.obs.returning if entry.times > 1}
     names = {pod.uid: controller_of(pod) if controller_of(pod) in back else pod.key for pod in pods}
@@ -162,7 +178,9 @@ def _arrived(context: PlainContext, node: NodeView, pods: list[PodView]) -> str:
 
 
 def _deadline(context: PlainContext, pod: PodView) -> datetime:
-    """Return when a disruption budget or `wait-completed` stops to protect a pod. Each has its own time.
+    """Return when a pod on a closed Node is deleted in spite of a disruption budget or `wait-completed`.
+
+    The time counts for each pod from when it was first seen.
 
     `onDrainTimeout: Hold` does not apply: it is for the work of a loan, and these pods came after it.
     """
@@ -174,4 +192,5 @@ def _to_go(context: PlainContext) -> list[PodView]:
 
 
 def _is_spared(context: PlainContext, pod: PodView) -> bool:
+    """Whether the label that skips drains lets the pod stay. It does not under the kill switch."""
     return pod.skips_drain and not pod.deleting and not context.machine.intent.kill_switch

@@ -21,7 +21,11 @@ from fivespot.core.protocol.keys import NodeStep
 
 
 def unless_expired(facts: Facts, verdict: Verdict) -> Facts:
-    """Return the facts of a closed Node. If its provider has died, the gate reports that, and no owner."""
+    """Return the facts of a closed Node, without the wait for the owner if the provider's answer has expired.
+
+    The provider has probably died then. Status should report that, through `gate.py`, and not blame the
+    owner.
+    """
     host = facts.need.host
     if not host.waiting or not _has_expired(facts, verdict):
         return facts
@@ -55,9 +59,10 @@ def owner_annotations(context: ReconcileContext, node: NodeView, step: NodeStep)
 
 
 def _question(context: ReconcileContext, node: NodeView) -> str | None:
-    """Return until when the agent has to answer; None unless only its answer can keep the Node closed.
+    """Return the value of `wanted-until`: until when the agent has to report whether the owner is away.
 
-    The end silences the agent also if no controller runs then.
+    Return None unless that report is the only thing that can keep the Node closed. The time limit stops the
+    agent's reports even if no controller runs then.
     """
     facts = context.facts
     hold = context.facts.need.reclaim
@@ -71,7 +76,7 @@ def _question(context: ReconcileContext, node: NodeView) -> str | None:
 
 
 def _end_of_offer(facts: Facts, verdict: Verdict) -> datetime | None:
-    """Return when the machine's time has certainly ended; None if no end is announced."""
+    """Return when the active answer or the override has certainly ended; None if no end is announced."""
     offer = offer_of(facts)
     status = facts.obs.machine.status
     end = offer.until if offer.decider is Decider.OVERRIDE else announced_end(verdict, status)
@@ -79,6 +84,9 @@ def _end_of_offer(facts: Facts, verdict: Verdict) -> datetime | None:
 
 
 def _has_expired(facts: Facts, verdict: Verdict) -> bool:
-    """Whether the gate lends nothing, because the provider's answer has ended. Some only estimate that."""
+    """Whether the provider's answer is past its announced end, so that `gate.py` begins no loan.
+
+    This applies only to our own provider kinds. Others may only estimate their end.
+    """
     end = _end_of_offer(facts, verdict)
     return end is not None and facts.now >= end and is_punctual(facts.obs.machine.intent.schedule)

@@ -22,9 +22,16 @@ from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 _Texts = Mapping[str, str | None]
 
 TAINT: Final = FoundTaint(key=names.CLOSED_TAINT, effect="NoSchedule")
-"""A kubelet cannot remove a taint, but it can lift a cordon. NoExecute would ignore disruption budgets."""
+"""The taint that closes a Node.
+
+It is a taint, because a kubelet can lift a cordon, but cannot remove a taint. It is NoSchedule, because
+NoExecute would ignore disruption budgets.
+"""
 OUR_EXCLUSION: Final = "5spot"
-"""Kubernetes reads only the key of the label. This value tells ours from an administrator's."""
+"""Our value of the label `exclude-disruption`, which tells our label from an administrator's.
+
+Kubernetes reads only the key.
+"""
 
 
 def has_taint(node: NodeView) -> bool:
@@ -43,12 +50,18 @@ def has_our_cordon(node: NodeView) -> bool:
 
 
 def claim(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """Record on the Node which machine lends it, and since when. Each other step does that, too."""
+    """Return the patch that records on the Node which machine lends it, and since when.
+
+    The patches of the other steps record this, too.
+    """
     return _change(context, node, NodeStep.CLAIM)
 
 
 def annotate_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """Update only `has-pods`, on a closed Node that is claimed. The owner reads it during a pause, too."""
+    """Return the patch that updates only `has-pods` on a closed, claimed Node.
+
+    It is used during a pause, because the owner still reads that annotation then.
+    """
     if context.keeps_host or names.CLAIMED_BY not in node.annotations:
         return ()
     change = ChangeNode(
@@ -62,7 +75,11 @@ def annotate_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ..
 
 
 def lend(context: PlainContext, node: NodeView, *, and_open: bool) -> tuple[ChangeNode, ...]:
-    """Begin a loan. From now on each request counts, and the next heartbeat proves a new scan of the host."""
+    """Return the patch that begins a loan. With `and_open`, it also removes our taint.
+
+    It clears the old request and heartbeat. So each later request counts, and the next heartbeat proves a new
+    scan of the host.
+    """
     since = format_instant(context.now.replace(microsecond=0))
     return _change(
         context,
@@ -94,7 +111,10 @@ def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> 
 
 
 def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """Remove all that 5-Spot has put on a closed Node, but the taint that keeps it closed, and its hold."""
+    """Return the patch that removes 5-Spot's labels, annotations and taints from a closed Node.
+
+    The taint that keeps the Node closed stays, and so does the copy of a hold.
+    """
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION)
     return _change(
         context,
@@ -122,10 +142,10 @@ def _without_taint(node: NodeView) -> tuple[FoundTaint, ...]:
 
 
 def _cordoned(context: PlainContext, node: NodeView, step: NodeStep) -> bool | None:
-    """Return whether a step sets our cordon or lifts it; None if it does neither.
+    """Return True if the step sets our cordon, False if it lifts it, and None if it does neither.
 
-    All day, our cordon would hide an administrator's. So it stays only where the taint is not enough: a
-    program that places its pods itself heeds at most the cordon (ADR/0058).
+    If our cordon stayed while the Node is closed, it would hide an administrator's cordon. So it stays only
+    where the taint is not enough: a program that sets `nodeName` itself heeds at most the cordon (ADR/0058).
     """
     if step is NodeStep.CLOSE:
         return None if node.unschedulable else True

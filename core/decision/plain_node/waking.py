@@ -15,9 +15,10 @@ from fivespot.core.protocol.node_metadata import LEASE
 
 
 def wake_at_value(context: ReconcileContext, node: NodeView, *, waits: bool) -> str | None:
-    """Return the value of `wake-at`; None if only a person or a provider knows when a loan can begin.
+    """Return the value of `wake-at`: the earliest start of the next loan; None if that is unknown.
 
-    A time in the past stays as it is, unless the Node `waits`: after this patch, it is closed and asked.
+    A time in the past stays as it is, unless `waits` is true: the Node is closed after this patch, and waits
+    for its owner to leave. Then the time is renewed when that is due.
     """
     if not _wakes_up(context):
         return None
@@ -32,7 +33,10 @@ def wake_at_value(context: ReconcileContext, node: NodeView, *, waits: bool) -> 
 
 
 def recheck_at_value(context: ReconcileContext) -> str | None:
-    """Return the value of `recheck-at`. A provider announces only its next change, and nothing after it."""
+    """Return the value of `recheck-at`: when a sleeping host has to wake and read its Node again; or None.
+
+    This is needed because a provider announces only its next change, and nothing after it.
+    """
     if not _wakes_up(context):
         return None
     opens = announced_start(context.verdict, context.status)
@@ -63,7 +67,10 @@ def _wakes_up(context: ReconcileContext) -> bool:
 
 
 def _earliest_loan(context: ReconcileContext, opens: datetime | None) -> datetime | None:
-    """Return when a loan can begin if the owner is away; None if unknown. The next window `opens` then."""
+    """Return the earliest time at which a loan can begin if the owner is away; None if unknown.
+
+    `opens` is the start of the next window.
+    """
     facts = context.facts
     now = context.now
     hold = facts.need.reclaim
@@ -76,7 +83,7 @@ def _earliest_loan(context: ReconcileContext, opens: datetime | None) -> datetim
 
 
 def _waits_of_offer(facts: Facts, opens: datetime | None) -> tuple[datetime | None, ...]:
-    """Return the ends of all that keeps the machine out beside its owner. None is an unknown end."""
+    """Return when each rule ends that keeps the machine out, apart from the owner. None is an unknown end."""
     offer = offer_of(facts)
     if offer.up:
         return ()
@@ -85,6 +92,7 @@ def _waits_of_offer(facts: Facts, opens: datetime | None) -> tuple[datetime | No
 
 
 def _end_of_hold(ends: Ends, opens: datetime | None, now: datetime) -> datetime | None:
+    """Return the earliest end of a hold; None if unknown. `opens` is the start of the next window."""
     if ends.absence or ends.keeping:
         return now
     return opens if ends.next_window else ends.at

@@ -120,7 +120,10 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
 
 
 def _unreachable_seconds(spec: Mapping[str, Any]) -> int | None:
-    """Return the time of the first toleration that matches, as Kubernetes' taint eviction takes it."""
+    """Return for how many seconds a pod tolerates the NoExecute taint `unreachable`; None for ever.
+
+    As in Kubernetes' taint eviction, the first matching toleration counts. Without one, the result is 0.
+    """
     for entry in entries(spec, "tolerations"):
         has_key = text_of(entry, "key") in {"", names.UNREACHABLE}
         has_value = text_of(entry, "operator") == "Exists" or not text_of(entry, "value")

@@ -70,6 +70,7 @@ def _failure(status: Mapping[str, Any]) -> str:
 
 
 def _warning(status: Mapping[str, Any]) -> str:
+    """Return the text of the first False condition whose reason ends in Failed or Error; else empty."""
     for entry in entries(status, "conditions"):
         if entry.get("status") == "False" and text_of(entry, "reason").endswith(("Failed", "Error")):
             return _explained(entry)
@@ -77,6 +78,7 @@ def _warning(status: Mapping[str, Any]) -> str:
 
 
 def _unhealthy(status: Mapping[str, Any]) -> str:
+    """Return why a MachineHealthCheck asks the Machine's owner to remediate it; empty if none does."""
     if condition_status(status, "OwnerRemediated") != "False":
         return ""
     # A health check leaves its request on a Machine that has recovered.

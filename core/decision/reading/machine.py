@@ -96,7 +96,10 @@ def read_status(raw: Any, *, held: bool = False) -> ScheduledMachineStatus:
 def _with_allowed_kinds(
     status: ScheduledMachineStatus, allowed: AllowedGroups | None
 ) -> ScheduledMachineStatus:
-    """Return the status without references to kinds that no spec may embed: they would be read."""
+    """Return the status without references to API groups that a spec may not embed.
+
+    Otherwise the controller would read these objects.
+    """
     of_bootstrap = status.bootstrap_ref
     of_host = status.infrastructure_ref
     if allowed is None:
@@ -131,7 +134,7 @@ def _intent(spec: ScheduledMachineSpec) -> Intent:
 
 
 def _intent_of_invalid(raw: Any) -> Intent:
-    """Read each field by itself. An invalid field gets its default."""
+    """Return the Intent of an invalid spec. Each field is read by itself; an invalid one gets its default."""
     fields = raw if isinstance(raw, Mapping) else {}
 
     def read(name: str, model: type[T], default: T) -> T:
@@ -159,6 +162,7 @@ def _intent_of_invalid(raw: Any) -> Intent:
 
 
 def _reference_of_invalid(raw: Any) -> ScheduleReference | None:
+    """Return `spec.schedule` of an invalid spec if that field is valid by itself; else None."""
     if (reference := decode_or(raw, ScheduleReference, None)) is None:
         return None
     # This is the third check of the group, after schema and CEL.

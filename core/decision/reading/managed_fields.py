@@ -16,7 +16,7 @@ _REQUEST = (f"f:{names.RECLAIM_REQUESTED}", f"f:{names.RECLAIM_REQUESTED_AT}")
 
 
 def edits(metadata: Mapping[str, Any]) -> list[Mapping[str, Any]]:
-    """Return the entries that are neither the controller's nor those of a status."""
+    """Return the entries of `managedFields` that users wrote: not the controller's, nor a subresource's."""
     return [
         entry
         for entry in entries(metadata, "managedFields")

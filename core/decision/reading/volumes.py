@@ -25,7 +25,11 @@ def attached_to(node: NodeView, attachments: Iterable[Mapping[str, Any]]) -> lis
 def blocking_volumes(
     node: NodeView, pods: Iterable[PodView], attached: Mapping[str, Mapping[str, Any] | None]
 ) -> tuple[str, ...]:
-    """Return the volumes to wait for. `pods` stay on the Node; `attached` has None for a deleted volume."""
+    """Return the names of the volumes whose detachment a drain has to wait for.
+
+    `pods` are the pods that stay on the Node; their volumes do not count. `attached` maps the name of each
+    attached PersistentVolume to its object, or to None if that is deleted.
+    """
     kept = {f"{pod.namespace}/{claim}" for pod in pods for claim in pod.claims}
     left = set[str]()
     listed = set(node.volumes_attached)

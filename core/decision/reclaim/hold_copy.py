@@ -31,7 +31,7 @@ from fivespot.core.text import one_line
 
 @attrs.frozen(kw_only=True)
 class _Copy(ReclaimRecord):
-    """The annotation. Earlier releases wrote neither `machine` nor `host`."""
+    """The JSON content of the hold's annotation. Earlier releases wrote neither `machine` nor `host`."""
 
     machine: str | None = prop("Namespace and name.", default=None)
     host: str | None = prop("Address and port.", default=None)
@@ -43,7 +43,10 @@ def has_copy(machine: MachineView) -> bool:
 
 
 def _copy_on(machine: MachineView) -> _Copy | None:
-    """Return the annotation, unless it is another machine's. One that cannot be read may be ours."""
+    """Return the hold in the machine's annotation; None without one, or if it is for another machine.
+
+    An annotation that cannot be parsed counts as this machine's.
+    """
     meta = machine.metadata
     if (text := meta.annotations.get(RECLAIM_HOLD)) is None:
         return None
@@ -63,7 +66,10 @@ def _read(text: str) -> _Copy:
 
 
 def restored_hold(context: ReconcileContext) -> Reclaim | None:
-    """Return the hold that only an annotation has; None if there is none, or if it is released."""
+    """Return a hold that status lacks, rebuilt from the annotation of the machine or of its Node.
+
+    Return None if there is no such hold, or if it is released.
+    """
     if reclaims.held(context.status.reclaim) or reclaims.in_progress(context.status.reclaim):
         return None
     own = _copy_on(context.machine)
@@ -76,7 +82,10 @@ def restored_hold(context: ReconcileContext) -> Reclaim | None:
 
 
 def copy_for_host(context: ReconcileContext, record: Reclaim | None) -> str | None:
-    """Return the annotation for a Node whose machine has this `status.reclaim`; None if it needs none."""
+    """Return the value of the hold's annotation on a plain Node; None if there is no hold.
+
+    `record` is the machine's `status.reclaim`.
+    """
     hold = record if record is not None and record.state is not None else restored_hold(context)
     if hold is None:
         return None
@@ -85,6 +94,7 @@ def copy_for_host(context: ReconcileContext, record: Reclaim | None) -> str | No
 
 
 def _hold_from(context: ReconcileContext, copy: _Copy) -> Reclaim | None:
+    """Return the `status.reclaim` that a copy stands for; None if that hold is already released."""
     machine = context.machine
     stored = context.status.reclaim
     if copy.observed_at and stored and any(past.observed_at == copy.observed_at for past in stored.history):

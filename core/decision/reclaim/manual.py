@@ -24,8 +24,8 @@ class ReclaimedMachine:
         since: when the controller noticed the request.
         until: when `rejoinAfter` ends the hold; None if it does not.
         next_window: whether the provider's next window ends the hold.
-        ends: when the owner's side ends the hold, in words; empty if it does not.
-        owner_event: the same as a noun phrase, for a table.
+        ends: when the owner's absence or keep ends the hold, in words; empty if neither does.
+        owner_event: the text of `ends` without its leading `when` or `at`, for a table.
         kept_until: the end of a `request --until` that may outlast the hold.
         release: the value of the annotation that releases the machine.
         running_pods: pods that end only with the reset of the host.
@@ -76,7 +76,11 @@ def release_command(namespace: str, *names: str) -> str:
 
 
 def request_by_hand(machine: MachineView, text: str, at: datetime) -> dict[str, str]:
-    """Return the annotations of an operator's request. Its cause matters only on a plain Node."""
+    """Return the Node annotations for an operator's reclaim request with the reason `text`.
+
+    On a plain Node, the reason is worded so that it cannot pass for the agent's. Elsewhere the cause of a
+    request does not matter.
+    """
     return request_annotations(reason_by_hand(text) if machine.intent.node_name else text, at)
 
 

@@ -31,7 +31,7 @@ _NOTICED_LATE: Final = timedelta(seconds=2)
 """The API server's times are rounded down to seconds, so a shorter delay may be none."""
 _LEAST_BACK_OFF: Final = timedelta(minutes=1)
 _MOST_REPEATS: Final = 11
-"""So many doublings take the least back-off to the longest duration."""
+"""The most doublings of a hold. This many take `_LEAST_BACK_OFF` to the longest allowed duration."""
 
 
 def request_on(node: NodeView | None) -> Request | None:
@@ -73,7 +73,7 @@ def _had_earlier_machine(status: ScheduledMachineStatus, node_uid: str) -> bool:
 
 
 def may_be_handled(request: Request, stored: Reclaim | None) -> bool:
-    """Whether a request may be that of the last reclaim, which could not be removed from its Node."""
+    """Whether the request may be the one of the last reclaim, which we failed to remove from the Node."""
     held_at = stored.history[-1].held_at if stored is not None and stored.history else None
     return held_at is not None and (request.at or held_at) <= held_at
 
@@ -106,7 +106,11 @@ def received_at(machine: MachineView, node: NodeView, now: datetime) -> datetime
 def begin(
     request: Request, stored: Reclaim | None, node: NodeView, now: datetime, received: datetime | None = None
 ) -> Reclaim:
-    """Return the record of a new reclaim. A release names `observedAt`, so it follows all earlier ones."""
+    """Return `status.reclaim` for a reclaim that begins now.
+
+    Its `observedAt` is later than that of all earlier reclaims, because a release identifies its hold by this
+    time.
+    """
     history = stored.history if stored else ()
     latest = max((entry.observed_at for entry in history if entry.observed_at), default=None)
     observed = now if latest is None or now > latest else latest + timedelta(microseconds=1)
@@ -123,9 +127,10 @@ def begin(
 
 
 def hold(stored: Reclaim, now: datetime, rejoin_after: timedelta | None, repeats: int = 0) -> Reclaim:
-    """Return the record after the machine has left: the hold begins, and the history grows.
+    """Return `status.reclaim` after the machine has left: the state Held, and one more entry in the history.
 
-    `repeats` counts only if the history does not show a repeated reclaim.
+    `repeats` is how often `rejoin_after` is doubled. If the history shows a repeated reclaim, the count from
+    the history is used instead.
     """
     if stored.history:
         last = stored.history[-1]

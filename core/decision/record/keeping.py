@@ -29,7 +29,10 @@ _BLOCKS_PODS: Final = frozenset({*PRESSURES.values(), reasons.NODE_OUT_OF_SERVIC
 
 
 def next_record(context: ReconcileContext, status: ScheduledMachineStatus) -> MachineRecord:
-    """Return the record for a new status that is written anyway. A damaged record starts anew."""
+    """Return the new `status.record`, with the time since its last update added to its sums.
+
+    Call it only for a status that is written anyway. A damaged record is replaced by an empty one.
+    """
     now = context.now.replace(microsecond=0)
     stored = context.status.record
     state = _state_in(context, status)
@@ -51,7 +54,7 @@ def next_record(context: ReconcileContext, status: ScheduledMachineStatus) -> Ma
 
 
 def _state_in(context: ReconcileContext, status: ScheduledMachineStatus) -> UseAndReason:
-    """Return the use of the host's time from now on."""
+    """Return the category in which the host's time counts from now on, such as lent, owner or fault."""
     if _override_on(context) is None:
         overdue = overdue_at(context.verdict)
         if overdue is not None and context.now >= overdue and is_punctual(context.machine.intent.schedule):
@@ -74,7 +77,7 @@ def _state_in(context: ReconcileContext, status: ScheduledMachineStatus) -> UseA
 
 
 def _of_open_node(context: ReconcileContext, status: ScheduledMachineStatus) -> UseAndReason:
-    """A fault counts only if it keeps pods off the Node."""
+    """Return the category for the time of an open Node. A fault counts only if it keeps pods off the Node."""
     if value_of(context.node) is None:
         return UseAndReason(Use.UNKNOWN)
     if (disturbed := reason_of(status, reasons.NODE_UNDISTURBED)) in _BLOCKS_PODS:
@@ -98,7 +101,10 @@ def _override_on(context: ReconcileContext) -> Override | None:
 
 
 def _offer_changes_at(context: ReconcileContext, status: ScheduledMachineStatus) -> datetime | None:
-    """Return the announced change. Where an override and a window overlap, none is known."""
+    """Return when the schedule or an override `on` next starts or stops offering the host; None if unknown.
+
+    It is unknown if a window opens before the override ends.
+    """
     if (override := _override_on(context)) is None:
         return status.next_cleanup if context.schedule.active else status.next_activation
     if override.until is None:
@@ -123,7 +129,7 @@ def _seen_now(context: ReconcileContext, state: UseAndReason) -> SeenNow:
 
 
 def _after_setback(record: MachineRecord, now: datetime) -> MachineRecord:
-    """Return the record after the clock was set back. Its sums stay, and the present window goes on."""
+    """Return the record adjusted to a clock that was set back. The sums and the present window are kept."""
     windows = record.windows
     if windows and windows[-1].end == record.counted_until:
         last = windows[-1]

@@ -15,9 +15,9 @@ from fivespot.core.decision.record.sums import Stretch, UseAndReason, state_of
 from fivespot.core.decision.want.verdict import OVERDUE
 
 _NO_GAP: Final = timedelta(seconds=30)
-"""A change of the leader takes less time. Clocks may differ by as much."""
+"""A gap up to this long is not an outage: a change of leader takes less, and clocks may differ as much."""
 _MISSED: Final = OVERDUE + timedelta(minutes=1)
-"""So long after an announced change, a running controller has written the status, even without a provider."""
+"""A running controller writes status within this time of an announced change, even without a provider."""
 _LENT: Final = UseAndReason(Use.LENT)
 _JOINING: Final = UseAndReason(Use.JOINING)
 _UNKNOWN: Final = UseAndReason(Use.UNKNOWN)
@@ -30,7 +30,8 @@ class SeenNow(NamedTuple):
     Attributes:
         answered_at: when the provider last changed its answer; None if that is unknown.
         has_stayed_open: whether the Node still has the loan that the status records.
-        ready_changed_at: that of the Node. A host may have slept while no controller watched it.
+        ready_changed_at: the last transition of the Node's condition `Ready`. It shows whether the host slept
+            while no controller watched it.
     """
 
     state: UseAndReason
@@ -46,7 +47,11 @@ def stretches_since(
     outage: Unseen | None,
     present: SeenNow | None = None,
 ) -> Iterator[Stretch]:
-    """Yield the stretches from `countedUntil` to `now`. `conditions` were stored with the record."""
+    """Split the time from the record's `countedUntil` to `now` into stretches, each with one use.
+
+    `conditions` are those that were stored with the record. `outage` is a known period without a controller.
+    `present` is what the reconcile sees now; None outside a reconcile.
+    """
     before = state_of(record)
     if outage is not None and outage.until is not None:
         # After that outage, a controller has found the status right. So an open Node has stayed open.
@@ -69,6 +74,7 @@ def _is_after(at: datetime | None, other: datetime) -> bool:
 
 
 def _begin_of(outage: Unseen, record: MachineRecord) -> datetime:
+    """Return when an outage began, but not earlier than the record's `countedUntil`."""
     since = outage.since.replace(microsecond=0) if outage.since is not None else record.counted_until
     return max(since, record.counted_until)
 
@@ -76,7 +82,7 @@ def _begin_of(outage: Unseen, record: MachineRecord) -> datetime:
 def _lost_sight_at(
     record: MachineRecord, conditions: tuple[Condition, ...], now: datetime, outage: Unseen | None
 ) -> datetime | None:
-    """Return since when no controller has kept the record; None if one has."""
+    """Return since when no controller has updated the record; None if there was no such outage."""
     signs = [_begin_of(outage, record)] if outage is not None else []
     if (due := record.offer_changes_at) is not None and now - due > _MISSED:
         signs.append(max(due, record.counted_until))
@@ -89,7 +95,10 @@ def _lost_sight_at(
 
 
 def _watched(record: MachineRecord, now: datetime, present: SeenNow | None) -> Iterator[Stretch]:
-    """A window begins and ends with the provider's answer. The write of the status may come later."""
+    """Yield the stretches since the record's last update, for a time in which a controller was running.
+
+    A window begins and ends when the provider changes its answer, and not at the later write of the status.
+    """
     before = state_of(record)
     at = present.answered_at if present is not None else None
     if present is None or at is None or not max(record.counted_until, now - OVERDUE) < at < now:
@@ -105,7 +114,11 @@ def _watched(record: MachineRecord, now: datetime, present: SeenNow | None) -> I
 def _unwatched(
     record: MachineRecord, lost_at: datetime, now: datetime, present: SeenNow
 ) -> Iterator[Stretch]:
-    """The offer is known until its announced change, and since the provider's last change."""
+    """Yield the stretches from `lost_at` to `now`, a time in which no controller was running.
+
+    Whether the host was offered is known only until the stored announced change, and since the provider's
+    last change. The time in between counts as unwatched.
+    """
     before = state_of(record)
     after = present.state
     due = record.offer_changes_at

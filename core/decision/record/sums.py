@@ -25,7 +25,7 @@ _YEARS: Final = range(2, 9999)
 
 
 class UseAndReason(NamedTuple):
-    """A use, and for a fault its reason."""
+    """The category in which a host's time counts, and the reason if that category is a fault."""
 
     use: Use
     reason: str | None = None
@@ -44,12 +44,15 @@ class Stretch(NamedTuple):
 
 
 def state_of(record: MachineRecord) -> UseAndReason:
-    """Return the state since the end of the sums of a sound record."""
+    """Return the use and reason that have applied since `countedUntil`. The record must be valid."""
     return UseAndReason(Use(record.use), record.reason)
 
 
 def is_sound(record: MachineRecord) -> bool:
-    """Whether a controller may have written this record. A user who may patch the status can write any."""
+    """Whether the record is valid, as a controller would write it.
+
+    A user who may patch the status can write anything into it.
+    """
     periods = (*record.windows, *record.months)
     instants = (record.counted_until, *(at for each in periods for at in (each.start, each.end)))
     return (
@@ -110,7 +113,10 @@ def total(periods: Iterable[Period]) -> Period | None:
 
 
 def _add_to_windows(windows: list[Period], start: datetime, end: datetime, state: UseAndReason) -> None:
-    """A window goes on until a time that is not offered. A gap is an entry of its own."""
+    """Add the time from `start` to `end` to the last of `windows`, or append a new window for it.
+
+    A window lasts until a time that is not offered. Unwatched time gets an entry of its own.
+    """
     last = windows[-1] if windows else None
     if last is None or last.end != start or bool(last.unwatched) is state.is_offered:
         windows.append(Period(start=start, end=start))
@@ -126,7 +132,7 @@ def _add_to_months(months: list[Period], start: datetime, end: datetime, state: 
 
 
 def _by_month(start: datetime, end: datetime) -> Iterator[tuple[datetime, datetime, datetime]]:
-    """Yield the month, start and end of the parts of a stretch in its last two months."""
+    """Split a stretch by month, and yield `(month, start, end)` for the parts in its last two months."""
     newer = month_of(end)
     for month, limit in ((month_before(newer), newer), (newer, end)):
         if (first := max(start, month)) < limit:
@@ -134,6 +140,7 @@ def _by_month(start: datetime, end: datetime) -> Iterator[tuple[datetime, dateti
 
 
 def _with_seconds(period: Period, start: datetime, end: datetime, state: UseAndReason) -> Period:
+    """Return the period extended to `end`, with the seconds since `start` added to the sum for `state`."""
     seconds = round((end - start).total_seconds())
     if state.use is not Use.FAULT:
         name = _FIELDS[state.use]

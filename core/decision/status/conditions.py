@@ -40,7 +40,10 @@ _NOT_SCHEDULED: Final = {
 
 @attrs.define(eq=False)
 class Sources:
-    """What the conditions follow from. The report needs the last three, too."""
+    """The input from which the conditions are derived.
+
+    `ready`, `late` and `agent` are computed by `report.py`, which needs them, too.
+    """
 
     context: ReconcileContext
     plan: Plan
@@ -79,7 +82,10 @@ def conditions_of(sources: Sources, phase: str | None) -> tuple[tuple[Condition,
 
 
 def _store(context: ReconcileContext, found: dict[str, Condition], of_type: str, new: ConditionState) -> bool:
-    """Put a condition into `found`, and return whether it is new. Its time changes only with its status."""
+    """Put a condition into `found`, and return whether it has changed.
+
+    Its `lastTransitionTime` changes only when its status does.
+    """
     old = found.get(of_type)
     generation = context.machine.metadata.generation
     if old and (old.status, old.reason, old.message) == new and old.observed_generation == generation:
@@ -109,7 +115,7 @@ def _provider_events(context: ReconcileContext) -> tuple[Event, ...]:
 
 
 def _override_events(context: ReconcileContext) -> tuple[Event, ...]:
-    """Return an Event for an override that was removed before its end. `kubectl replace` does it silently."""
+    """Return an Event if an override was removed before its end, as `kubectl replace` does silently."""
     if context.facts.override is not None:
         return ()
     before = condition(context.status.conditions, reasons.OVERRIDE_VALID)
@@ -136,6 +142,7 @@ def _scheduled(sources: Sources) -> ConditionState:
 
 
 def _resolved(sources: Sources) -> ConditionState | None:
+    """Return the condition SpotScheduleResolved; None to keep the stored one."""
     context = sources.context
     spot = sources.context.spot
     if spot.reason is None or (context.verdict.active is None and spot is context.status.spot_schedule):
@@ -202,13 +209,19 @@ def _host_unique(sources: Sources) -> ConditionState | None:
 
 
 def _status_stored(sources: Sources) -> ConditionState | None:
-    """Report that the API server drops fields. This process has them in memory; the next one will not."""
+    """Return the condition StatusStored as False if the API server drops fields of the status.
+
+    This process keeps those fields in memory, but they are lost when it restarts.
+    """
     lost = sources.context.obs.pruned_fields
     return ConditionState("False", reasons.CRD_OUTDATED, messages.crd_outdated(lost)) if lost else None
 
 
 def _override_valid(sources: Sources) -> ConditionState | None:
-    """Record an override that has not ended, so that its removal is noticed even if it does not decide."""
+    """Return the condition OverrideValid for an override that is invalid or has not ended; else None.
+
+    The stored condition lets us notice the removal of an override, even of one that does not decide.
+    """
     override = sources.context.facts.override
     if isinstance(override, InvalidSpec):
         return ConditionState("False", reasons.OVERRIDE_IGNORED, str(override))
@@ -226,7 +239,7 @@ def _pods_are_read(sources: Sources) -> bool:
 
 
 class _Row(NamedTuple):
-    """A type of condition.
+    """How one type of condition is computed, removed and reported.
 
     Attributes:
         is_removed: whether the stored condition is removed while `state` is None. Otherwise it stays.

@@ -18,7 +18,11 @@ from fivespot.core.decision.want.verdict import is_punctual
 
 
 def unwanted_since(context: ReconcileContext) -> datetime | None:
-    """Return the time of the first cause of a graceful removal that status lacks; None if unknown."""
+    """Return since when the machine has not been wanted, if status still says that it is; else None.
+
+    That is the time of the earliest cause of a graceful removal. The result is also None if that time is
+    unknown.
+    """
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
     machine = context.machine
     if scheduled is None or scheduled.status != "True":
@@ -32,7 +36,10 @@ def unwanted_since(context: ReconcileContext) -> datetime | None:
 
 
 def urgent_since(context: ReconcileContext) -> datetime | None:
-    """Return the time of a kill switch or a reclaim request that status lacks; None if unknown."""
+    """Return when a kill switch or a reclaim request was written that status does not show yet.
+
+    Return None if there is none, or if its time is unknown.
+    """
     machine = context.machine
     status = context.status
     node = context.joined
@@ -49,7 +56,10 @@ def urgent_since(context: ReconcileContext) -> datetime | None:
 
 
 def _first(context: ReconcileContext, *times: datetime | None) -> datetime | None:
-    """Return the earliest time at which the recorded loan lasted, by the clock of the removal."""
+    """Return the earliest of `times` that lies within the loan that status records; None if none does.
+
+    The result is on the clock of `context.removal_time`.
+    """
     status = context.status
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
     if not context.is_recorded or scheduled is None:
@@ -80,7 +90,7 @@ def _closed_at(context: ReconcileContext) -> datetime | None:
 
 
 def _provider_closed_at(context: ReconcileContext) -> datetime | None:
-    """Return when the provider's stored answer, active, ended."""
+    """Return when the provider turned inactive after the active answer in status; None if unknown."""
     verdict = context.verdict
     stored = context.status.spot_schedule
     reference = context.machine.intent.schedule

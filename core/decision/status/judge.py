@@ -56,14 +56,19 @@ def trouble(reason: str, message: str, of_type: str = "") -> MachineTrouble:
 
 
 def judge(status: ScheduledMachineStatus, now: datetime) -> list[MachineTrouble]:
-    """Return what needs a person, also if no controller has updated the status for a while."""
+    """Return the troubles in a machine's status: all that needs a person.
+
+    This works even if no controller has updated the status for a while.
+    """
     found = _of_conditions(status.conditions)
     told = {each.reason for each in found}
     return found + [each for each in _of_fields(status, now) if each.reason not in told]
 
 
 def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> ConditionState:
-    """Return AsWanted: False with the first fault, Unknown on the way, and True at the goal.
+    """Return the condition AsWanted, which sums up whether the machine is in its desired state.
+
+    It is False with the first fault, Unknown while the machine is on its way, and True once it has arrived.
 
     It follows from the phase and the new `conditions` alone, so it never causes a write of its own.
     """
@@ -99,6 +104,7 @@ def needs_provider(conditions: Collection[Condition]) -> bool:
 
 
 def _of_conditions(conditions: Collection[Condition]) -> list[MachineTrouble]:
+    """Return the troubles that the conditions report, in the order of `_ORDER`."""
     unusual = [each for each in conditions if each.reason not in _ROUTINE and _counts(each)]
     if not unusual:
         return []
@@ -119,6 +125,7 @@ def _counts(each: Condition) -> bool:
 
 
 def _of_fields(status: ScheduledMachineStatus, now: datetime) -> Iterator[MachineTrouble]:
+    """Yield the troubles that follow from the other fields of status, such as an overdue return."""
     if (due := due_back(status)) is not None and due <= now:
         yield trouble(reasons.LENT_TOO_LONG, messages.lent_too_long(due, messages.STILL_LENT))
     if status.shutdown is not None and status.shutdown.blocked_by:
@@ -133,7 +140,10 @@ def _of_fields(status: ScheduledMachineStatus, now: datetime) -> Iterator[Machin
 
 
 def due_back(status: ScheduledMachineStatus) -> datetime | None:
-    """Return from when a controller would report the host as lent too long (`return_deadline.py`)."""
+    """Return the time after which the host counts as lent too long, from status alone; None for never.
+
+    It is the time from which a controller would report that (`return_deadline.py`).
+    """
     if status.return_deadline is not None or not is_lent(status):
         return status.return_deadline
     if status.shutdown is not None:

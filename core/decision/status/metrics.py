@@ -95,6 +95,7 @@ def reclaim_times(decision: Decision, now: datetime) -> ReclaimTimes | None:
 
 
 def _drain(before: ScheduledMachineStatus, after: ScheduledMachineStatus) -> str | None:
+    """Return how a drain ended between these two statuses, DRAINED or TIMED_OUT; None if none ended."""
     if after.shutdown is not None and after.shutdown.drained_at is not None:
         counted = before.shutdown is not None and before.shutdown.drained_at is not None
         return None if counted else DRAINED

@@ -31,7 +31,7 @@ class Pruned:
     stored: ScheduledMachineStatus
 
     def restore(self, status: ScheduledMachineStatus) -> ScheduledMachineStatus:
-        """Return `status` with the lost values; a field that has changed since then stays as it is."""
+        """Return `status` with the dropped values put back. A field that has changed since then is kept."""
         lost: dict[str, Any] = {}
         for field in attrs.fields(ScheduledMachineStatus):
             sent = getattr(self.sent, field.name)

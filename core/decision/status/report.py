@@ -122,7 +122,11 @@ def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
 
 
 def _overlay_failure(context: ReconcileContext, plan: Plan, failure: Failure) -> tuple[Plan, datetime | None]:
-    """Set phase Error if a step keeps failing, else return when to do so. The actions are still retried."""
+    """Return the plan changed to report a failed step, and when that failure will set the phase Error.
+
+    A step that keeps failing, or that no retry can fix, sets the phase Error now; then the time is None. The
+    actions are still retried.
+    """
     until = later(failure.since, context.policy.error_after)
     reason = _failure_reason(failure)
     message = messages.step_failed(failure.step, failure.message)
@@ -200,9 +204,10 @@ def _next_changes(context: ReconcileContext) -> tuple[datetime | None, datetime 
 def _next_loan(
     context: ReconcileContext, at: datetime | None, changes_at: datetime | None
 ) -> datetime | None:
-    """Return the start of a loan that is announced for `at`. The schedule changes at `changes_at`.
+    """Return when a loan that is announced for `at` can begin, given the owner's keep; None if unknown.
 
-    After a keep, a loan needs an active schedule or an override `on`.
+    After a keep, a loan needs an active schedule or an override `on`. `changes_at` is the schedule's next
+    change.
     """
     kept_until = context.facts.need.host.kept_until
     if kept_until is None:

@@ -27,8 +27,8 @@ class Return:
 
     Attributes:
         deadline: the new `status.returnDeadline`.
-        late_at: from when the host is lent too long, by the wall clock, if nothing changes.
-        condition: None until then.
+        late_at: when the host will be overdue, by the wall clock, if nothing changes.
+        condition: the condition ReturnedOnTime; None until the host is overdue.
     """
 
     deadline: datetime | None = None
@@ -49,6 +49,7 @@ def return_of(context: ReconcileContext, *, node_stays: bool = False) -> Return:
 
 
 def _by_announcement(context: ReconcileContext) -> Return:
+    """Return when a host that is still wanted is due back: shortly after its provider's announced end."""
     end = announced_end(context.verdict, context.status)
     if end is None or context.target.decider is Decider.OVERRIDE or not context.has_host:
         return _NOT_DUE
@@ -61,7 +62,10 @@ def _by_announcement(context: ReconcileContext) -> Return:
 
 
 def _by_removal(context: ReconcileContext, why: str) -> Return:
-    """Return a deadline that can only become earlier. It also runs during a pause or a wait for a slot."""
+    """Return when a host that is no longer wanted is due back.
+
+    The deadline can only move earlier. Its time also runs during a pause or a wait for a slot.
+    """
     urgent = context.is_due_back_now
     graceful = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds) + _RESET
     causes = (

@@ -28,7 +28,7 @@ from fivespot.core.values import short_repr
 
 @attrs.define(kw_only=True)
 class Facts:
-    """The input of the steps.
+    """The input of the rules that decide the target.
 
     Attributes:
         requested: a request that starts a reclaim now.
@@ -46,7 +46,11 @@ class Facts:
 
 @attrs.frozen
 class _Link:
-    """One step: whether it applies, what it found (for people), and whether the machine is then wanted."""
+    """One rule of the chain that decides the target.
+
+    `decides` returns whether the rule applies, `text` what it found (for people), and `up` whether the
+    machine is then wanted.
+    """
 
     decider: Decider
     decides: Callable[[Facts], bool]
@@ -56,7 +60,7 @@ class _Link:
 
 @attrs.frozen(kw_only=True)
 class Step:
-    """One step with its result, as `5spot explain` prints it."""
+    """One rule that can decide the target, with its result, as `5spot explain` prints it."""
 
     decider: Decider
     decides: bool
@@ -112,10 +116,11 @@ def facts_of(
     lent: bool,
     host: HostReport = SILENT,
 ) -> tuple[Verdict, SpotScheduleStatus, Facts]:
-    """Return the provider's answer, the new `status.spotSchedule`, and the input of the steps.
+    """Return the provider's verdict, the new `status.spotSchedule`, and the Facts that decide the target.
 
-    `begun`: the host is lent, but status does not say so yet. `lent`: it may be. Without any answer it stays
-    so, unless only an override has lent it, or its removal has begun.
+    `begun` says that the host is lent, but status does not record that yet. `lent` says that the host is or
+    may be lent. If the provider has never answered, such a host stays lent, unless only an override has lent
+    it, or its removal has begun.
     """
     status = obs.machine.status
     reference = obs.machine.intent.schedule
@@ -202,7 +207,7 @@ _OF_OPERATORS: Final = tuple(link for link in _CHAIN if link.decider not in {Dec
 
 
 def chain(facts: Facts) -> tuple[Step, ...]:
-    """Return all steps with their results, strongest first. The owner's is there only if it applies."""
+    """Return all rules with their results, strongest first. The rule `Owner` is listed only if it applies."""
     links = tuple(
         Step(decider=link.decider, decides=link.decides(facts), up=link.up(facts), text=link.text(facts))
         for link in _CHAIN
@@ -224,6 +229,7 @@ def offer_of(facts: Facts) -> Target:
 
 
 def _first_of(links: tuple[_Link, ...], facts: Facts) -> Target:
+    """Return the target from the first of these rules that applies, else from the schedule."""
     for link in links:
         if link.decides(facts):
             return _target(facts, link.decider, link.text(facts), up=link.up(facts))
@@ -246,6 +252,6 @@ def _target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Target:
 
 
 def _kept_until(facts: Facts, decider: Decider) -> datetime | None:
-    """Return the end of the owner's `request --until`, if it or its hold decides."""
+    """Return the end of the owner's keep if the keep, or the hold that it caused, decides the target."""
     hold = facts.need.reclaim if decider is Decider.RECLAIM else None
     return facts.need.host.kept_until if decider is Decider.OWNER or (hold and hold.ends.keeping) else None

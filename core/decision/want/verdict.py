@@ -46,10 +46,11 @@ class Verdict:
         active: the answer; None if it could not be read.
         reason: `Resolved`, or why the answer could not be read.
         message: one sentence for people.
-        next_transition, last_transition: as published; None if absent or unreadable.
+        next_transition, last_transition: the times of the next and the last change, as the provider publishes
+            them; None if absent or unreadable.
         active_until: `activeAtLeastUntil` of an active answer; else None.
-        stale_since: None unless staleness is the only fault.
-        generation: of the provider's spec.
+        stale_since: when the answer was first seen to be stale; None unless staleness is the only fault.
+        generation: the `metadata.generation` of the provider.
     """
 
     active: bool | None
@@ -139,14 +140,20 @@ def overdue_at(verdict: Verdict) -> datetime | None:
 
 
 def announced_start(verdict: Verdict, status: ScheduledMachineStatus) -> datetime | None:
-    """Return when an inactive answer ends, as its provider announces, or did when it could last be read."""
+    """Return when an inactive provider has announced to become active; else None.
+
+    If the provider cannot be read, return the last announcement, from status.
+    """
     if verdict.active is None:
         return status.next_activation
     return None if verdict.active else verdict.next_transition
 
 
 def announced_end(verdict: Verdict, status: ScheduledMachineStatus) -> datetime | None:
-    """Return when an active answer ends, as its provider announces, or did when it could last be read."""
+    """Return when an active provider has announced to become inactive; else None.
+
+    If the provider cannot be read, return the last announcement, from status.
+    """
     if verdict.active is None:
         return status.next_cleanup
     return verdict.next_transition if verdict.active and overdue_at(verdict) is not None else None
@@ -158,7 +165,10 @@ def is_punctual(reference: ScheduleReference | None) -> bool:
 
 
 def stale_until(verdict: Verdict, now: datetime) -> datetime | None:
-    """Return when status will report a stale answer; None if it does so now, or the answer is not stale."""
+    """Return when the grace period of a stale answer ends; None if it has ended, or the answer is not stale.
+
+    Status reports a stale answer only after that time.
+    """
     if verdict.reason != reasons.PROVIDER_STALE:
         return None
     until = later(verdict.stale_since or now, STALE_GRACE)
@@ -229,7 +239,10 @@ _NOTHING: Final = SpotScheduleStatus()
 def _changes(
     verdict: Verdict, stored: SpotScheduleStatus, name: str | None, now: datetime, due: datetime | None
 ) -> tuple[datetime, ...]:
-    """Return the last three unannounced changes. An edit or an announced change restarts the count."""
+    """Return the times of the provider's last three unannounced changes of its answer.
+
+    An edit of the provider or an announced change restarts the count.
+    """
     edited = stored.generation not in (None, verdict.generation) or stored.held_from not in (None, name)
     if edited and stored.ignored_answer is not None:
         return ()
@@ -245,7 +258,10 @@ def _changes(
 def _is_unsteady(
     stored: SpotScheduleStatus, changes: tuple[datetime, ...], now: datetime, window: timedelta
 ) -> bool:
-    """Whether the answer is unsteady: from the third change in the window, until a whole window has none."""
+    """Whether the provider's answer is flapping.
+
+    That begins with the third change within `window`, and ends after a whole `window` without a change.
+    """
     if not changes or not window:
         return False
     if stored.ignored_answer is not None:
@@ -265,7 +281,7 @@ def _unsteady(
     name: str | None,
     window: timedelta,
 ) -> SpotScheduleStatus:
-    """Return the status of an unsteady answer: it can remove the machine, but not create it (ADR/0034)."""
+    """Return `status.spotSchedule` for a flapping answer: it can end a loan, but not begin one (ADR/0034)."""
     active = stored.active and verdict.active
     minutes = round(window.total_seconds() / 60)
     return attrs.evolve(
@@ -287,7 +303,7 @@ def steady_at(spot: SpotScheduleStatus, window: timedelta) -> datetime | None:
 
 @attrs.define(kw_only=True)
 class Effective:
-    """What the schedule wants.
+    """The schedule's answer that counts: the present one, else the last one that was read.
 
     Attributes:
         active: whether the machine should exist.

@@ -27,22 +27,30 @@ from fivespot.core.names import EXCLUDE_NODE_DRAINING, EXCLUDE_VOLUME_DETACH, FI
 
 
 def annotate(capi: CapiMachineView, *keys: str) -> Group | None:
-    """Add the missing annotations. Cluster API reads only their keys; the value marks them as ours."""
+    """Return the group that adds these annotations to the Machine; None if it has them all.
+
+    Cluster API reads only their keys. The value marks them as ours.
+    """
     present = capi.metadata.annotations
     missing: dict[str, str | None] = {key: FIELD_MANAGER for key in keys if key not in present}
     return best_effort(AnnotateMachine(target=reference(capi), annotations=missing)) if missing else None
 
 
 def without_drain(context: CapiContext, capi: CapiMachineView) -> Group | None:
-    """Let Cluster API delete the Machine without draining its Node, and not replace it meanwhile."""
+    """Return the group that annotates the Machine, so that Cluster API neither drains nor replaces it.
+
+    The wait for volumes to detach is skipped, too, unless `unmounts_until` needs it. Return None if the
+    Machine has these annotations already.
+    """
     waits = unmounts_until(context, capi) is not None
     return annotate(capi, *(key for key in REMOVAL_ANNOTATIONS if not waits or key != EXCLUDE_VOLUME_DETACH))
 
 
 def unmounts_until(context: CapiContext, capi: CapiMachineView) -> datetime | None:
-    """Return until when Cluster API keeps the kubelet, so that it reports its unmounts; None if it does not.
+    """Return until when Cluster API should wait for the kubelet to report its unmounts; None for no wait.
 
-    Without that report, Kubernetes leaves the volumes attached for six minutes. A drain has waited for them.
+    Without that report, Kubernetes leaves the volumes attached for six minutes. A finished drain has already
+    waited for the volumes.
     """
     node = value_of(context.node)
     shutdown = context.status.shutdown
@@ -55,7 +63,10 @@ def unmounts_until(context: CapiContext, capi: CapiMachineView) -> datetime | No
 
 
 def with_unmounts_limited(context: CapiContext, plan: Plan) -> Plan:
-    """Extend a plan by the end of the wait for unmounts. That also ends if the machine is wanted again."""
+    """Extend a plan, so that Cluster API stops waiting for a deleted Machine's volumes at `unmounts_until`.
+
+    This limit also applies if the machine is wanted again.
+    """
     capi = value_of(context.capi)
     if capi is None or not capi.metadata.deleting or context.paused_by is not None:
         return plan
@@ -76,7 +87,7 @@ def delete_machine(
     reason: str,
     after: Group | None = None,
 ) -> Plan:
-    """Delete only the Machine: Cluster API then deletes infrastructure, bootstrap and Node.
+    """Return the plan that deletes the Machine. Cluster API then deletes infrastructure, bootstrap and Node.
 
     If the API server keeps refusing that, the removal is overdue.
     """
@@ -91,7 +102,10 @@ def delete_machine(
 
 
 def unreadable(context: CapiContext, shutdown: Shutdown, unknown: Unknown) -> Plan:
-    """Wait for an object that could not be read. References stay as stored, and a phase unless it rests."""
+    """Return the plan that waits during a removal, because an object could not be read.
+
+    The references in status stay as stored. So does the phase, unless it is one of `RESTING`.
+    """
     plan = leaving(context, shutdown, unknown.reason, messages.unreadable(unknown.why))
     if context.status.phase not in RESTING:
         plan = attrs.evolve(plan, state=None)
@@ -120,6 +134,7 @@ def until_gone(context: CapiContext, shutdown: Shutdown) -> Plan:
 
 
 def _waiting_for(context: CapiContext, shutdown: Shutdown, what: str, *groups: Group) -> Plan:
+    """Return the plan that waits for the deletion of the object that `what` names."""
     plan = leaving(context, shutdown, reasons.MACHINE_DELETED, messages.waiting_for_deletion(what), *groups)
     if plan.reclaim is not None and plan.reclaim.running_pods:
         plan = attrs.evolve(plan, message=f"{plan.message}; {running_until_reset(plan.reclaim.running_pods)}")
@@ -129,12 +144,16 @@ def _waiting_for(context: CapiContext, shutdown: Shutdown, what: str, *groups: G
 def overdue(
     context: CapiContext, plan: Plan, deadline: datetime | None, unknown: Unknown | None = None
 ) -> Plan:
-    """Return `plan`, which waits. After too long, remove a deleted object's finalizer, or tell the user how.
+    """Add the time-out of a removal to a plan that waits.
+
+    After `deadline` plus `cleanup_grace`, the plan reports the time-out. If the ScheduledMachine is being
+    deleted, the plan also removes our finalizer if the policy allows that, or tells the user how to remove
+    it.
 
     Args:
-        context: the machine.
-        plan: the wait.
-        deadline: the end of the removal; None while it does not run.
+        context: the context of the reconcile.
+        plan: the plan that waits.
+        deadline: when the removal has to end; None if its time has not begun to run.
         unknown: what could not be read. Without the finalizer, Kubernetes garbage-collects what is left. So
             the finalizer is removed only if the kind is not served, and not if the object may be readable in
             a moment.

@@ -31,7 +31,10 @@ from fivespot.core.names import CAPI_GROUP, CAPI_MACHINE_KIND
 
 
 def urgent(context: CapiContext, shutdown: Shutdown) -> Plan:
-    """Return the next step. The intent is stored, in status or as the kill switch in the spec."""
+    """Return the plan for the next step of an urgent removal: a reclaim or the kill switch.
+
+    The cause is already stored, in status or as the kill switch in the spec.
+    """
     if isinstance(context.capi, Absent):
         return until_gone(context, shutdown)
     record = context.status.reclaim
@@ -71,7 +74,11 @@ def _delete(
     stop: Group | None = None,
     empty: NodeView | None = None,
 ) -> Plan:
-    """Delete the Machine, by the uid in status if it is unreadable. Then delete an empty Node, or `stop`."""
+    """Return the plan that deletes the Machine at once. If it cannot be read, use its uid from status.
+
+    After that, the plan deletes the Node `empty` if one is given. Otherwise it performs `stop`, the actions
+    that stop the pods.
+    """
     after = best_effort(DeleteNode(node=empty.name, uid=empty.uid)) if empty else stop
     if context.running is not None:
         return delete_machine(context, shutdown, context.running, why, "", after)

@@ -63,7 +63,10 @@ def finish(context: CapiContext) -> Plan:
 
 
 def leave_machine(context: CapiContext) -> Plan:
-    """Undo what a removal has begun, because the ScheduledMachine is deleted and its machine stays."""
+    """Return the plan for `--cascade=orphan`: the ScheduledMachine is deleted, and its CAPI Machine stays.
+
+    The plan undoes what a removal has begun, and removes our owner references and our finalizer.
+    """
     capi = value_of(context.capi)
     node = value_of(context.node)
     undo: list[Action] = list(uncordon(context, node)) if node is not None else []
@@ -106,7 +109,10 @@ def machine_stays(context: CapiContext) -> bool:
 
 
 def _unreadable_node(context: CapiContext, settled: Settlement) -> str:
-    """Report a missing permission to read the last Node. Other errors end without the user."""
+    """Return a suffix for the message if we lack the permission to read the last Node; else empty.
+
+    Other read errors are not reported, because they end without the user's help.
+    """
     unknown: object = settled.unknown or (
         context.obs.cluster if context.status.last_node is not None else None
     )
@@ -116,7 +122,7 @@ def _unreadable_node(context: CapiContext, settled: Settlement) -> str:
 
 
 def _unconfirmed(context: CapiContext) -> tuple[Part, ...]:
-    """Return the parts that a live read has yet to show as gone."""
+    """Return the parts that need a live read to confirm that they are gone."""
     status = context.status
     recorded = status.machine_ref or status.bootstrap_ref or status.infrastructure_ref or status.shutdown
     if not recorded and not reclaims.in_progress(status.reclaim) and not awaits_finalizer(context):

@@ -38,7 +38,7 @@ from fivespot.core.names import SKIP_REMEDIATION
 
 
 def graceful(context: CapiContext, shutdown: Shutdown) -> Plan:
-    """Return the next step of a graceful removal whose intent is stored."""
+    """Return the plan for the next step of a graceful removal that `status.shutdown` already records."""
     if isinstance(context.capi, Unknown):
         return unreadable(context, shutdown, context.capi)
     if (capi := context.running) is None:
@@ -47,7 +47,11 @@ def graceful(context: CapiContext, shutdown: Shutdown) -> Plan:
 
 
 def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView | None) -> Plan:
-    """Wait for a deleted Machine. Without our annotations, Cluster API drains: end that at our deadline."""
+    """Return the plan that waits until Cluster API has finished deleting the Machine.
+
+    If the Machine lacks our annotations, Cluster API drains the Node itself. The plan ends that drain at our
+    drain deadline.
+    """
     plan = until_gone(context, shutdown)
     deadline = shutdown.drain_deadline
     if capi is None or isinstance(context.node, Absent) or deadline is None:
@@ -62,7 +66,10 @@ def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachi
 
 
 def _pods_left(context: CapiContext, shutdown: Shutdown) -> Group | None:
-    """Delete the pods that outlast the drain: a deletion may have failed, or Cluster API has drained."""
+    """Return the deletions of the pods that are left after the drain deadline.
+
+    Pods are left if an earlier deletion has failed, or if Cluster API did the drain.
+    """
     node = value_of(context.node)
     pods = value_of(context.obs.pods)
     returning = context.obs.returning
@@ -73,11 +80,13 @@ def _pods_left(context: CapiContext, shutdown: Shutdown) -> Group | None:
 
 
 def _not_begun(context: CapiContext, shutdown: Shutdown, _capi: CapiMachineView) -> Plan | None:
+    """Wait while the machine is paused, or has no slot for its drain."""
     waits = shutdown.started_at is None or context.paused_by is not None
     return not_begun(context, shutdown) if waits else None
 
 
 def _cluster_gone(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
+    """Delete the Machine without a drain if its Cluster is deleted or being deleted."""
     absent = isinstance(context.obs.cluster, Absent)
     if absent and not gone(context.obs.cluster):
         return ask(Part.CLUSTER)
@@ -89,6 +98,7 @@ def _cluster_gone(context: CapiContext, shutdown: Shutdown, capi: CapiMachineVie
 
 
 def _no_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
+    """Delete the Machine without a drain if a live read shows that it has no Node."""
     if gone(context.node):
         return delete_machine(context, shutdown, capi, messages.NO_NODE_TO_DRAIN, reasons.GRACE_PERIOD_ACTIVE)
     # If only Cluster API has found a Node, we read another cluster, or our cache is incomplete.
@@ -96,7 +106,10 @@ def _no_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) ->
 
 
 def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
-    """Delete the Machine when the drain has ended. A Node whose pods are not listed may not be empty."""
+    """Drain the Node, and delete the Machine when the drain has finished or timed out.
+
+    Return None if the Node or its pods could not be read: the Node may not be empty then.
+    """
     node = value_of(context.node)
     if node is None or not isinstance(context.obs.pods, Present):
         return None
@@ -116,7 +129,10 @@ def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> P
 
 
 def _wait_for_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan:
-    """Wait for a Node that cannot be read. Delete the Machine at the deadline, but not under Hold."""
+    """Wait for a Node, or its pods, that cannot be read.
+
+    At the deadline of the removal, delete the Machine anyway, unless `onDrainTimeout: Hold` applies.
+    """
     unread = context.node if isinstance(context.node, Unknown) else context.obs.pods
     if isinstance(context.node, Absent):
         reason = reasons.NODE_NOT_FOUND

@@ -48,7 +48,10 @@ def plan_down(context: CapiContext) -> Plan:
 
 
 def plan_replacement(context: CapiContext, kept: Plan) -> Plan:
-    """Return the next step of the graceful removal of a wanted Machine. It begins a drain of its own."""
+    """Return the plan for the next step of removing a wanted Machine gracefully, in order to replace it.
+
+    The replacement has its own drain: a stored removal with another cause is ignored.
+    """
     stored = context.status.shutdown
     stored = stored if stored is not None and stored.cause == REPLACEMENT else None
     going = attrs.evolve(
@@ -86,11 +89,15 @@ def _cannot_begin(context: CapiContext) -> Plan | None:
 
 
 def _kill(context: CapiContext, shutdown: Shutdown) -> Plan | None:
-    """The kill switch needs no stored intent, because the spec has it."""
+    """Return the plan for the kill switch; None if it is off.
+
+    Status need not be stored first, because the spec already records the cause.
+    """
     return _with_reclaim(context, urgent(context, shutdown)) if context.machine.intent.kill_switch else None
 
 
 def _store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
+    """Return the plan that stores a new reclaim request in status; None without such a request."""
     if context.facts.requested is None:
         return None
     # Later reconciles have the same text: a new one would need a status write before the pods are deleted.
@@ -111,6 +118,7 @@ def _store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
 
 
 def _store_removal(context: CapiContext, shutdown: Shutdown) -> Plan | None:
+    """Return the plan that only stores a new or changed `status.shutdown`; None if it is stored already."""
     if context.status.shutdown is not None and not must_be_stored(context.status.shutdown, shutdown):
         return None
     if shutdown.started_at is None and shutdown.manner is Manner.GRACEFUL:
@@ -121,11 +129,12 @@ def _store_removal(context: CapiContext, shutdown: Shutdown) -> Plan | None:
 
 
 def _drain_first(context: CapiContext, shutdown: Shutdown) -> Plan | None:
+    """Return the plan of a graceful removal; None if the removal is urgent."""
     return _drain(context, shutdown) if shutdown.manner is Manner.GRACEFUL else None
 
 
 def _drain(context: CapiContext, shutdown: Shutdown) -> Plan:
-    """Remove the machine gracefully, and a reclaim request that was meant for the previous Machine."""
+    """Return the plan of a graceful removal. It also clears a reclaim request for the previous Machine."""
     plan = graceful(context, shutdown)
     capi = value_of(context.capi)
     node = value_of(context.node)
@@ -150,14 +159,17 @@ def _with_reclaim(context: CapiContext, plan: Plan) -> Plan:
 
 
 def _with_pod_count(context: CapiContext, shutdown: Shutdown) -> Shutdown:
-    """Record the number of pods if they are listed already: a reclaim waits only if there were any."""
+    """Return `shutdown` with the number of pods to stop, if the pods are listed already.
+
+    A reclaim waits for the kubelet only if there were pods to stop.
+    """
     pods = [pod for pod in context.pods if has_to_go(pod)]
     stopping = any(not pod.deleting for pod in pods)
     return attrs.evolve(shutdown, remaining_pods=len(pods)) if stopping else shutdown
 
 
 def _adoption_events(context: CapiContext) -> tuple[Event, ...]:
-    """Report a Machine that was missing from status. It is removed like any other."""
+    """Return the Event for a Machine that was missing from status. It is removed like any other."""
     capi = value_of(context.capi)
     if capi is None or context.status.shutdown is not None or is_lent(context.status):
         return ()

@@ -21,9 +21,10 @@ class Remains:
     """The next object to delete or to wait for.
 
     Attributes:
-        what: its kind and name, for a message; empty if it could not be read.
+        what: the kind and name of the object, for a message; empty if it could not be read.
         unknown: why it could not be read.
-        groups: its deletion; empty if it is being deleted, during a pause, or before a live read.
+        groups: the action that deletes the object; empty if it is being deleted, during a pause, or before a
+            live read.
         confirm: parts to read live before it may be deleted.
     """
 
@@ -36,9 +37,10 @@ class Remains:
 def remains(
     context: CapiContext, counts: Callable[[Role, DependentView], bool], *, hands_off: bool
 ) -> Remains | None:
-    """Return the next object for which `counts` is true; None if none was found.
+    """Return the next leftover infrastructure or bootstrap object to delete or wait for; None without one.
 
-    `hands_off` is for a pause: nothing is deleted.
+    Only objects for which `counts` returns true are considered. With `hands_off`, as during a pause, nothing
+    is deleted.
     """
     before: dict[Part, object] = {Part.MACHINE: context.capi}
     for role, part, known in (

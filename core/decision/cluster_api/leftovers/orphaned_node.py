@@ -43,7 +43,8 @@ class Settlement:
 
     Attributes:
         doubt: a message about a Node that may be orphaned, without proof.
-        elsewhere: whether the Node is in another cluster than the spec names. Then it delays no Machine.
+        elsewhere: whether the Node is in another cluster than the spec names. Then a new Machine need not
+            wait for it.
         unknown: why the Node could not be looked up.
         draining: whether its drain has begun. The time of the condition NodeRemoved says since when.
         wakes: when the drain times out.
@@ -75,7 +76,7 @@ class Settlement:
 
     @property
     def if_stalled(self) -> str:
-        """What a user can do if the Node does not go; empty if nothing waits for it."""
+        """The advice for a user if the Node is not removed in time; empty if no removal is pending."""
         return messages.delete_node(self.last_node.name) if self.pending and self.last_node else ""
 
 
@@ -119,13 +120,19 @@ def settle(context: CapiContext) -> Settlement:
 
 
 def _recorded_node(context: CapiContext) -> NodeReference | None:
-    """Return the recorded Node that came back. Until a removal ends, nodeRef is the Machine's own Node."""
+    """Return `status.nodeRef` if it records a Node that came back without a Machine; else None.
+
+    Until a removal ends, nodeRef is the Machine's own Node.
+    """
     status = context.status
     return status.node_ref if not is_lent(status) and status.shutdown is None else None
 
 
 def is_left_behind(context: CapiContext, node: NodeView) -> bool:
-    """Whether the Node proves that it is this machine's, and no Machine has it."""
+    """Whether the Node is orphaned: it belongs to this machine, and no CAPI Machine claims it.
+
+    The proof is on the Node: it names this machine, or has the provider id of its last Machine.
+    """
     if context.obs.last_node_claimed or Role.MACHINE in context.foreign:
         return False
     if named := machine_named_by(node):
@@ -142,6 +149,7 @@ def _doubt(context: CapiContext, last: LastNode, node: NodeView) -> str:
 
 
 def _next_step(context: CapiContext, last: LastNode, node: NodeView) -> Settlement:
+    """Return the next step for an orphaned Node: wait during a pause, delete it, or drain it first."""
     if context.paused_by is not None:
         text = messages.orphaned_node_paused(node.name, context.paused_by)
         return Settlement(last_node=last, node_ref=_recorded_node(context), message=text)
@@ -157,6 +165,7 @@ def _next_step(context: CapiContext, last: LastNode, node: NodeView) -> Settleme
 
 
 def _returned(context: CapiContext, last: LastNode, node: NodeView) -> Settlement:
+    """Return the next step for an orphaned Node that came back: cordon it, record it, then drain it."""
     mark = cordoned_by_us(context, node)
     ref = _recorded_node(context)
     known = ref is not None and ref.uid == node.uid
@@ -177,7 +186,7 @@ def _returned(context: CapiContext, last: LastNode, node: NodeView) -> Settlemen
 
 
 def _drain_deadline(context: CapiContext) -> datetime | None:
-    """Return when the drain of the Node times out, by the limits of every drain; None for never."""
+    """Return when the drain of an orphaned Node times out, by the spec's usual time-outs; None for never."""
     intent = context.machine.intent
     found = condition(context.status.conditions, reasons.NODE_REMOVED)
     if intent.on_drain_timeout is DrainTimeout.HOLD:
@@ -187,6 +196,7 @@ def _drain_deadline(context: CapiContext) -> datetime | None:
 
 
 def _drain(context: CapiContext, step: Settlement, node: NodeView, deadline: datetime | None) -> Settlement:
+    """Extend `step` by the drain's next actions: end the pods, wait for volumes, then delete the Node."""
     pods = value_of(context.obs.pods)
     returning = context.obs.returning
     now = context.now
@@ -215,7 +225,10 @@ def _drain(context: CapiContext, step: Settlement, node: NodeView, deadline: dat
 
 
 def wanted_back(context: CapiContext) -> NodeView | None:
-    """Return the Node without a Machine whose owner waits. Change it only if `context.name_is_free`."""
+    """Return the machine's orphaned Node if the owner waits for its host; else None.
+
+    The caller may change this Node only if `context.name_is_free`.
+    """
     node = value_of(context.obs.last_node) if isinstance(context.capi, Absent) else None
     if node is None or not is_left_behind(context, node):
         return None

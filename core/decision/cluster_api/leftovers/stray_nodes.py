@@ -1,4 +1,4 @@
-"""Cordon each Node that names the machine, unless it gets the machine's taints and agent.
+"""Cordon each Node that names the machine, except the one on which we maintain its taints and agent.
 
 A host that missed its reset registers a Node at each boot. So the rule holds in every phase and every wait.
 """
@@ -16,7 +16,7 @@ from fivespot.core.decision.plan import Plan, ask, best_effort
 
 
 def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
-    """Extend a plan by the cordons that it lacks."""
+    """Extend a plan by a cordon for each stray Node that it does not cordon or delete already."""
     if not context.obs.unclaimed_nodes or context.paused_by is not None or Role.MACHINE in context.foreign:
         return plan
     actions = actions_in(plan.groups)
@@ -35,6 +35,10 @@ def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
 
 
 def _is_stray(context: CapiContext, node: NodeView) -> bool:
+    """Whether a Node that names this machine needs a cordon.
+
+    It does unless it is the Node of a wanted, healthy Machine, or a user may have taken it over.
+    """
     capi = value_of(context.capi)
     status = context.status
     if capi is None:

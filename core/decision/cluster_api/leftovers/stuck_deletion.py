@@ -46,6 +46,7 @@ def await_deletion(context: CapiContext, plan: Plan) -> Plan:
 
 
 def _unblock(context: CapiContext, plan: Plan, host: DependentView, access: HostAccess) -> Plan:
+    """Extend a plan by the patch that lets the deletion of a RemoteMachine finish, if a safe one exists."""
     if access.pooled:
         if context.obs.pooled_host is None:
             return ask(Part.POOLED_HOST)
@@ -64,7 +65,7 @@ def _unblock(context: CapiContext, plan: Plan, host: DependentView, access: Host
 
 
 def _never_provisioned(context: CapiContext, host: DependentView, access: HostAccess) -> bool:
-    """Whether k0smotron provably ran nothing on a host: it had no host, or no bootstrap data.
+    """Whether it is certain that k0smotron ran nothing on the host: it had no address or no bootstrap data.
 
     A missing provider id proves nothing: it is set after the last command. The same goes for the address of a
     pooled host, but the pool's reservation comes first.
@@ -98,7 +99,7 @@ def _wanted_key(context: CapiContext, access: HostAccess) -> str:
 
 
 def _advice(context: CapiContext) -> str:
-    """Name the object that the others wait for, and how to delete it by force."""
+    """Return the advice for a stalled deletion: which object has finalizers, and how to remove them."""
     for view in (value_of(context.infrastructure), value_of(context.bootstrap), value_of(context.capi)):
         if view is not None and view.metadata.deleting and view.metadata.finalizers:
             meta = view.metadata

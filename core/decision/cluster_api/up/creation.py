@@ -54,6 +54,7 @@ def _pending(context: CapiContext, reason: str, message: str, **more: Any) -> Pl
 
 
 def _unreadable(context: CapiContext) -> Plan | None:
+    """Wait if one of the machine's objects could not be read, and no Machine was found."""
     unknown = context.unknown
     if unknown is None or isinstance(context.capi, Present):
         return None
@@ -65,7 +66,9 @@ def _unreadable(context: CapiContext) -> Plan | None:
 
 
 def _refused(context: CapiContext) -> Plan | None:
-    """Delete what a refused spec has created. The next dry run, or the next window, brings another try.
+    """Delete the objects that were created from a spec which the API server refuses.
+
+    The create is retried after the next dry run, or in the next window.
 
     Status has to report the failed create first, so that a restarted controller also waits.
     """
@@ -82,7 +85,7 @@ def _refused(context: CapiContext) -> Plan | None:
 
 
 def _without_objects(context: CapiContext, plan: Plan) -> Plan:
-    """Extend a plan by the deletion of the next object that has no Machine."""
+    """Extend a plan, so that it deletes the next leftover infrastructure or bootstrap object."""
     if (left := remains(context, lambda _role, _view: True, hands_off=False)) is None:
         return plan
     return ask(*left.confirm) if left.confirm else attrs.evolve(plan, groups=left.groups)
@@ -162,7 +165,12 @@ def _clear_missing(context: CapiContext, message: str, events: tuple[Event, ...]
 
 
 def _gate(context: CapiContext) -> Plan | None:
-    """Wait at the gate. A missing Cluster is the cause of its missing kubeconfig, and an orphan must go."""
+    """Return a plan that waits if `obstacle_to_loan` forbids a loan now; else None.
+
+    Unless the obstacle is `hands_off`, a name conflict, a missing Cluster and an orphaned Node come first. A
+    missing Cluster is the real cause of a missing kubeconfig, and an orphaned Node has to be removed in any
+    case.
+    """
     if (obstacle := obstacle_to_loan(context)) is None:
         return None
     first = (
@@ -181,6 +189,7 @@ def _conflict(context: CapiContext) -> Plan | None:
 
 
 def _no_cluster(context: CapiContext) -> Plan | None:
+    """Wait if the Cluster does not exist or could not be read."""
     if context.cluster is not None:
         return None
     name = context.machine.intent.cluster_name
@@ -192,6 +201,7 @@ def _no_cluster(context: CapiContext) -> Plan | None:
 
 
 def _orphaned_node(context: CapiContext) -> Plan | None:
+    """Remove the Node of the previous Machine, and clear it from status, before a new Machine is created."""
     settled = orphaned_node.settle(context)
     if settled.confirm:
         return ask(*settled.confirm)
@@ -219,7 +229,7 @@ def _orphaned_node(context: CapiContext) -> Plan | None:
 
 
 def _unknown_fields(context: CapiContext) -> Plan | None:
-    """Create nothing from a new spec before its dry run, nor if that finds unknown fields."""
+    """Block the create until a new spec has had its dry run, and while the spec has unknown fields."""
     check = context.spec_check
     if check is None or check.lenient:
         return None
@@ -232,6 +242,7 @@ def _unknown_fields(context: CapiContext) -> Plan | None:
 
 
 def _waits_for_host(context: CapiContext) -> Plan | None:
+    """Wait while another machine or infrastructure object uses the same host, or that is unknown."""
     why = context.obs.host_taken
     users = context.obs.host_users
     if isinstance(users, Unknown):
@@ -280,7 +291,7 @@ def _create(context: CapiContext) -> Plan | None:
 
 
 def _next_attempt(context: CapiContext) -> Provisioning | None:
-    """Keep the count of replacements after the failed Machine is gone."""
+    """Return the new `status.provisioning`, which keeps only the count of replaced Machines."""
     stored = context.status.provisioning
     return Provisioning(attempt=stored.attempt) if stored is not None and stored.attempt else None
 

@@ -69,7 +69,7 @@ def was_ready(context: CapiContext) -> bool:
 
 
 def _changed_spec(context: CapiContext, capi: CapiMachineView) -> str:
-    """Return how the spec differs from the running Machine, as the end of a sentence."""
+    """Return a suffix for the message that names the spec fields edited since the Machine was created."""
     fields = drift(context.machine.made_of, capi.metadata.annotations)
     if not fields or not had_node(context, capi):
         return ""
@@ -85,7 +85,10 @@ def _provisioning_status(context: CapiContext, capi: CapiMachineView) -> Provisi
 
 
 def _is_unrecorded(context: CapiContext, capi: CapiMachineView) -> bool:
-    """Whether status lacks a Machine that has a Node. Without a Node, it may have just been created."""
+    """Whether the Machine has a Node, but is missing from status.
+
+    A Machine without a Node does not count, because it may have just been created.
+    """
     status = context.status
     if is_lent(status) or not capi.node_name:
         return False

@@ -27,6 +27,7 @@ def plan_up(context: CapiContext) -> Plan:
 
 
 def _active(context: CapiContext, capi: CapiMachineView) -> Plan | None:
+    """Return the plan for a Machine whose Node is Ready; else None."""
     node = value_of(context.node)
     if node is None or not node.ready:
         return None
@@ -53,6 +54,7 @@ def _node_unknown(context: CapiContext, capi: CapiMachineView) -> Plan | None:
 
 
 def _provisioning(context: CapiContext, capi: CapiMachineView) -> Plan:
+    """Return the plan for a Machine whose Node is missing or not Ready. Report a join that times out."""
     node = value_of(context.node)
     name = capi.metadata.name
     if was_ready(context) and node is not None:

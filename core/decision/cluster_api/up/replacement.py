@@ -1,6 +1,6 @@
-"""Replace a wanted Machine: its host is another's, or it is outdated, incomplete, unhealthy or failing.
+"""Replace a wanted Machine that is outdated, incomplete, unhealthy or failing, or whose host is taken.
 
-A Node is drained as in the morning: even that of a failed installation may have work.
+Its Node is drained as at the end of a window: even the Node of a failed installation may have pods.
 """
 
 import attrs
@@ -25,7 +25,7 @@ from fivespot.core.names import FIELD_MANAGER, SKIP_REMEDIATION
 
 
 def replace_displaced(context: CapiContext, capi: CapiMachineView) -> Plan | None:
-    """Replace a Machine whose host another object has installed. The next one waits for a host."""
+    """Replace a Machine whose host another object has installed. The new Machine waits for the host."""
     if not (user := displaced_by(context)):
         return None
     text = messages.replacing_displaced(capi.metadata.name, user)
@@ -61,7 +61,10 @@ def replace_incomplete(context: CapiContext, capi: CapiMachineView) -> Plan | No
 
 
 def replace_unhealthy(context: CapiContext, capi: CapiMachineView) -> Plan | None:
-    """Replace a Machine whose health check leaves that to us. If it was never Ready, its join has failed."""
+    """Replace a Machine that has failed a MachineHealthCheck which leaves remediation to us.
+
+    If its Node was never Ready, this counts as a failed join, and the replacement has a back-off.
+    """
     # Our own annotation comes from the drain.
     exempt = capi.metadata.annotations.get(SKIP_REMEDIATION, FIELD_MANAGER) != FIELD_MANAGER
     if not capi.unhealthy or context.paused_by is not None or exempt:
@@ -90,6 +93,7 @@ def replace_failed(context: CapiContext, capi: CapiMachineView) -> Plan | None:
 
 
 def _may_have_joined(context: CapiContext, capi: CapiMachineView) -> bool:
+    """Whether the Machine's host has, or may have, registered a Node for this Machine."""
     created = capi.metadata.created_at or context.now
     stalled = context.now >= later(created, context.policy.stalled_after)
     if not capi.provider_id and not capi.node_name and (stalled or failure_of(context, capi)):
@@ -111,7 +115,10 @@ def _keep(
 
 
 def _replace(context: CapiContext, capi: CapiMachineView, plan: Plan, *, at_once: bool) -> Plan:
-    """Store the intent, wait until it is due, then remove the Machine. The wait doubles with each attempt."""
+    """Extend a plan by the next step of a replacement: record it in status, wait, then remove the Machine.
+
+    The wait doubles with each attempt. With `at_once`, there is no wait.
+    """
     stored = context.status.provisioning or Provisioning()
     uid = capi.metadata.uid
     if context.paused_by is not None:
