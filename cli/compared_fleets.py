@@ -29,9 +29,12 @@ if TYPE_CHECKING:
 
 @attrs.frozen
 class FleetChange:
-    """The fleet before and after. `others` has the machines of the namespaces that are not compared.
+    """The fleet before and after a change of manifests.
 
-    `nodes` has the plain Nodes of new machines; it is None if they were not read.
+    Attributes:
+        others: the machines of the namespaces that are not compared.
+        guesses: warnings about objects for which the result of the apply is only a guess.
+        nodes: the plain Nodes of new machines, by name; None if they were not read.
     """
 
     old: Fleet
@@ -49,21 +52,30 @@ def _documents(path: str) -> list[Document]:
 
 
 def _placed(documents: list[Document], namespace: str) -> Iterator[Document]:
-    """Yield the documents with a namespace. Empty the list meanwhile: they take more memory than a fleet."""
+    """Yield each document, with `namespace` filled in if it has none. This empties the list `documents`.
+
+    That frees memory early: the documents take more of it than the fleet that is made from them.
+    """
     documents.reverse()
     while documents:
         yield in_namespace(documents.pop(), namespace)
 
 
 def _sound(fleet: Fleet) -> Fleet:
-    """Refuse a fleet with problems. It may be empty: a change may add the first machine or drop the last."""
+    """Return the fleet, or end the command if it has problems.
+
+    An empty fleet is accepted: a change may add the first machine or drop the last.
+    """
     require_no_problems(fleet.problems, "compared")
     return fleet
 
 
 @without_garbage_collection()
 def from_files(old_path: str, new_path: str, selection: Selection, allowed: AllowedGroups) -> FleetChange:
-    """Read both paths. An object that the new one lacks counts as deleted."""
+    """Return the change from the manifests at `old_path` to those at `new_path`.
+
+    An object that `new_path` lacks counts as deleted.
+    """
     namespace = selection.namespace or DEFAULT_NAMESPACE
     old = _sound(Fleet.from_documents(_placed(_documents(old_path), namespace), allowed=allowed))
     new = _sound(applied(_placed(_documents(new_path), namespace), old, prune=True, allowed=allowed))
@@ -89,7 +101,11 @@ async def from_cluster(
     lease: tuple[str, str | None],
     flags: "ApplyFlags",
 ) -> FleetChange:
-    """Read the namespaces that the manifests have, so that the user needs no permission in others."""
+    """Return the change that applying the manifests at `path` would make in the cluster.
+
+    By default, only the namespaces that the manifests name are compared, so that the user needs no permission
+    in others.
+    """
     from fivespot.adapters.kube.client.apply_preview import preview_apply  # noqa: PLC0415 - not for two paths
     from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415
     from fivespot.adapters.kube.client.fleet import read_fleet, read_other_machines, with_providers  # noqa: PLC0415
@@ -140,6 +156,7 @@ async def from_cluster(
 
 
 def _guesses(preview: "Preview", old: Fleet, new: Fleet, allowed: AllowedGroups) -> Iterator[str]:
+    """Yield a warning for the objects whose state after the apply could only be guessed."""
     for why, labels in sorted(preview.guessed.items()):
         yield f"the result for {listed(sorted(labels))} is a guess: {why}"
     if preview.unrecorded:
@@ -160,7 +177,10 @@ def _joined(*fleets: Fleet) -> Fleet:
 
 
 def selected(old: Fleet, new: Fleet, selection: Selection) -> tuple[Fleet, Fleet]:
-    """Keep what the selection finds in either fleet, or a changed label would look like a removed machine."""
+    """Return both fleets, reduced to the objects that the selection matches in either of them.
+
+    If each fleet were filtered alone, a changed label would look like a removed machine.
+    """
     found = selection.of(_joined(old, new))
     if not found.machines:
         if selection.selector or selection.namespace:

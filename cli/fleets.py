@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from fivespot.core.tools.fleet import Document, Fleet, Problem
 
 PATH: Final = click.Path(allow_dash=True, readable=False)
-"""The shell completes it. The reader reports a path that cannot be read."""
+"""The click type of a path, for shell completion. `load_documents` reports a path that cannot be read."""
 _KUSTOMIZE: Final = "fivespot.kustomize"
 """Key in `click.Context.meta`: `-k` was given."""
 _ADVICE: Final = "fivespot.advice"
@@ -69,7 +69,10 @@ def path_arguments(metavar: str, *, required: bool = True) -> Callable[[F], F]:
 
 
 def file_options(command: F) -> F:
-    """Add `-f PATH` and `-k DIR` where arguments are no paths. It gets both as `paths`, maybe empty."""
+    """Add `-f PATH` and `-k DIR` to a command whose arguments are not paths.
+
+    The command gets the values of both options as `paths`, which may be empty.
+    """
 
     @click.option(
         "--file",
@@ -100,7 +103,10 @@ def file_options(command: F) -> F:
 
 @contextmanager
 def advice_last() -> Iterator[None]:
-    """Print what the readers have skipped only at the end of the block, after the command's warnings."""
+    """Hold back the notes on skipped files and objects, and print them at the end of the block.
+
+    They then follow the command's warnings.
+    """
     meta = click.get_current_context().meta
     meta[_ADVICE] = []
     try:
@@ -110,6 +116,7 @@ def advice_last() -> Iterator[None]:
 
 
 def _advise(text: str) -> None:
+    """Print a note on standard error; inside `advice_last`, hold it back until that block ends."""
     ctx = click.get_current_context(silent=True)
     if ctx is not None and _ADVICE in ctx.meta:
         ctx.meta[_ADVICE].append(text)
@@ -120,7 +127,10 @@ def _advise(text: str) -> None:
 def load_documents(
     paths: Sequence[str], seen: Callable[["Text"], None] | None = None
 ) -> tuple[list["Document"], list["Problem"]]:
-    """Return the objects of all kinds, and what cannot be read. Name skipped files on standard error."""
+    """Read manifests; return the objects of all kinds, and the problems with what cannot be read.
+
+    Skipped files are named on standard error. `seen` is called with the text of each file.
+    """
     from fivespot.adapters.files.fleet import read_contents  # noqa: PLC0415 - the YAML reader is only needed here
 
     ctx = click.get_current_context(silent=True)
@@ -180,7 +190,7 @@ def require_sound(fleet: "Fleet", paths: Sequence[str], done: str) -> None:
     Args:
         fleet: the fleet that was read.
         paths: where it was read from.
-        done: what the command does not do then, such as `simulated`; for the message.
+        done: a past participle such as `simulated`, for the message `nothing was simulated`.
 
     Raises:
         click.ClickException: exit status 1, after all problems were printed.

@@ -11,10 +11,12 @@ from fivespot.core.text import warning
 
 
 class Lazy(NamedTuple):
-    """A command not imported yet. No attrs class: attrs would take a tenth of the time of `--version`.
+    """A command that is not imported yet.
+
+    This is no attrs class, because importing attrs would take a tenth of the time of `--version`.
 
     Attributes:
-        target: where it is, as `module:attribute`.
+        target: where the command is defined, as `module:attribute`.
         help: one line for the list of commands.
     """
 
@@ -31,7 +33,10 @@ class Lazy(NamedTuple):
 
 
 def _repeated_options(parent: click.Context, command: click.Command, args: list[str]) -> list[str]:
-    """Return the options that take one value and have several. Click drops all but the last, silently."""
+    """Return the options that take one value, but are given several times in `args`.
+
+    Click silently drops all values but the last.
+    """
     # The parent has the names of the help option, which click caches in the command.
     ctx = click.Context(command, parent, resilient_parsing=True)
     _, rest, given = command.make_parser(ctx).parse_args(list(args))
@@ -45,7 +50,10 @@ def _repeated_options(parent: click.Context, command: click.Command, args: list[
 
 
 class LazyGroup(click.Group):
-    """A group with a table of commands for each job. The help lists them in the order of the tables."""
+    """A click group that imports its commands on demand.
+
+    `jobs` maps each heading of the help to its commands. The help lists them in that order.
+    """
 
     # ruff: noqa: ARG002 - the signatures are click's
 
@@ -55,7 +63,7 @@ class LazyGroup(click.Group):
         self.lazy = {name: entry for table in jobs.values() for name, entry in table.items()}
 
     def list_commands(self, ctx: click.Context) -> list[str]:
-        """Return the names in the table."""
+        """Return the names of all commands, without importing them."""
         return list(self.lazy)
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
@@ -66,7 +74,10 @@ class LazyGroup(click.Group):
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        """Suggest a command for a mistyped one; click knows only the commands that are imported."""
+        """Find the command as click does, but suggest one for a mistyped name, and warn of repeated options.
+
+        Click's own suggestions know only the commands that are imported.
+        """
         if args[0] not in self.lazy and not ctx.resilient_parsing:
             import difflib  # noqa: PLC0415 - only after a typo
 
@@ -80,7 +91,7 @@ class LazyGroup(click.Group):
         return name, command, rest
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """List the commands with the help of the table; click's own would import them all."""
+        """List the commands with the help texts of `jobs`; click's own method would import them all."""
         width = max(map(len, self.lazy))
         for job, table in self.jobs.items():
             with formatter.section(job):

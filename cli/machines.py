@@ -52,12 +52,18 @@ def change_options(command: F) -> F:
 
 @attrs.frozen
 class MachineResult:
-    """What a command did to the machine `NAMESPACE/NAME`, or would in a dry run. `details` are for JSON.
+    """What a command did to one machine, or would do in a dry run.
 
-    `told` is the error, or else a sentence without its subject, the machine. `note` has no subject either.
-    It says what the command replaces or keeps, and is for standard error: scripts read the `message`.
-    `warning`, in the same form, says that another tool will undo the change, or that the controller cannot
-    act on the Node. `told_if_blocked` replaces a `told` that would be false in an outage.
+    Attributes:
+        machine: the machine, as `NAMESPACE/NAME`.
+        told: the error, or else the result as a sentence without its subject, such as `has no override`.
+            `message` puts the machine before it.
+        details: more fields for the JSON output.
+        note: what the command replaces or keeps, also without a subject. It is printed on standard error,
+            because scripts read `message`.
+        warning: says, also without a subject, that another tool will undo the change, or that the
+            controller cannot act on the Node.
+        told_if_blocked: the text that replaces `told` in an outage, if `told` would be false then.
     """
 
     machine: str
@@ -70,7 +76,7 @@ class MachineResult:
 
     @property
     def message(self) -> str:
-        """The whole sentence."""
+        """The error, or `told` as a whole sentence that begins with the machine."""
         return self.told if self.result == "failed" else _sentence([self.machine], self.told)
 
 
@@ -96,7 +102,10 @@ def require_one_way(selection: Selection, *, everything: bool) -> None:
 async def chosen_machines(
     gateway: "Gateway", selection: Selection, *, by_patch: bool = False
 ) -> tuple[Fleet, dict[str, Mapping[str, Any]]]:
-    """Return the machines to change, and their stored objects by key. Raise ClickException without any."""
+    """Return the selected machines, and their stored objects by `namespace/name`.
+
+    Raise ClickException if no machine is selected.
+    """
     from fivespot.adapters.kube.client.fleet import read_machines  # noqa: PLC0415 - not for --help
 
     stored: list[Mapping[str, Any]] = []
@@ -134,7 +143,9 @@ async def change_each(
     change: Callable[[MachineView], Awaitable[MachineResult]],
     lease: tuple[str, str | None],
 ) -> Outcomes:
-    """Change all machines, and then check whether that takes effect. A failure does not stop the others.
+    """Call `change` for each machine, and then check for outages that keep the changes from taking effect.
+
+    A failure of one machine does not stop the others.
 
     `lease` has the namespace and the name of the controller's Lease.
     """
@@ -157,7 +168,7 @@ async def change_each(
 
 
 def _checked(result: MachineResult, machine: MachineView, outages: Outages) -> MachineResult:
-    """Return the result without the promises that an outage breaks."""
+    """Return the result adjusted for outages: with their causes, a warning, and `told_if_blocked`."""
     if causes := outages.causes(machine):
         result = attrs.evolve(result, details={**result.details, "outages": causes})
     if result.told_if_blocked and outages.blocks(machine):
@@ -212,13 +223,16 @@ def echo_notes(found: Outcomes) -> None:
 
 
 def merged_messages(outcomes: Sequence[MachineResult]) -> Iterator[str]:
-    """Yield one sentence for all machines with the same outcome, so that the context stays on the screen."""
+    """Yield one sentence for all machines of a namespace that have the same result.
+
+    With a line for each machine, the earlier output would scroll off the screen.
+    """
     for (_, told), same in grouped(outcomes, lambda one: (one.machine.partition("/")[0], one.told)).items():
         yield _sentence([one.machine for one in same], told)
 
 
 def _sentence(machines: Sequence[str], told: str) -> str:
-    """Return a sentence about machines of one namespace."""
+    """Return `told` with these machines as its subject. They must all be in one namespace."""
     namespace = machines[0].partition("/")[0]
     names = [f"sm/{key.partition('/')[2]}" for key in machines]
     who = f"each of {name_ranges(names, len(names))}" if len(names) > 1 else names[0]
@@ -239,18 +253,18 @@ def exit_if_failed(outcomes: Outcomes) -> None:
 
 
 def worded(machine: MachineView, joining: str, plain: str) -> str:
-    """Return the words for a machine that joins and leaves its cluster, or those for one with `spec.node`."""
+    """Return the text `plain` for a machine with `spec.node`, and the text `joining` for Cluster API."""
     return plain if machine.intent.node_name else joining
 
 
 def owner_first(machine: MachineView) -> str:
-    """Return a sentence on how the owner keeps a Node closed although the operator offers it, or ""."""
+    """Return a sentence to append if the owner can keep the Node closed although it is offered; else ""."""
     rule = owner_rule(machine, present())
     return rule and f". Its owner still comes first: {rule}"
 
 
 def stronger_rule(machine: MachineView) -> str:
-    """Return a sentence with the rule that keeps a machine out despite its override and provider, or ""."""
+    """Return a sentence to append if a rule keeps the machine out despite override and provider; else ""."""
     why = why_overruled(machine, present())
     out = worded(machine, "out of the cluster", "closed")
     return "" if why is None else f". Another rule keeps it {out} now: {why}"

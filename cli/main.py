@@ -18,6 +18,7 @@ _INTERRUPTED = 130
 
 
 def _table(**helps: str) -> dict[str, Lazy]:
+    """Return the lazy commands by name. Each keyword names a module of `cli/commands`, with its help."""
     return {
         name.replace("_", "-"): Lazy(f"fivespot.cli.commands.{name}:command", text)
         for name, text in helps.items()
@@ -97,7 +98,10 @@ def main() -> None:
 
 @escaped_output()
 def run(arguments: list[str]) -> int:
-    """Run a command, print its error, and return the exit status. Click's `main` fails on a closed pipe."""
+    """Run a command, print its error, and return the exit status.
+
+    This replaces click's `main`, which fails if the output is a closed pipe.
+    """
     try:
         with cli.make_context(_NAME, arguments) as context:
             cli.invoke(context)

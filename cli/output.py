@@ -21,7 +21,7 @@ _UNITS: Final = (("d", 86_400), ("h", 3600), ("m", 60), ("s", 1))
 
 
 class _Format(click.Choice[str]):
-    """An output format. `text` and `table` are two names of the one for people."""
+    """A click choice of output formats that accepts `text` and `table` as synonyms."""
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
         other = {"text": "table", "table": "text"}.get(value)
@@ -29,12 +29,16 @@ class _Format(click.Choice[str]):
 
 
 def _fold_on_terminal(_context: click.Context, _option: click.Parameter, output: str) -> str:
+    """Click callback of `--output`: wrap long lines on a terminal, if the format allows it."""
     fold_lines(sys.stdout, output)
     return output
 
 
 def output_option(*formats: str, default_help: str | None = None) -> Callable[[F], F]:
-    """Return the option `--output`. The first is the default; `default_help` describes an exception."""
+    """Return the option `--output` with these formats. The first format is the default.
+
+    `default_help` replaces the default in the help, for a command that sometimes chooses another format.
+    """
     return click.option(
         "--output",
         "-o",
@@ -47,9 +51,9 @@ def output_option(*formats: str, default_help: str | None = None) -> Callable[[F
 
 
 def echo_remarks(remarks: Iterable[str] = (), *, warnings: Iterable[str] = ()) -> None:
-    """Print on standard error first the warnings, each after `Warning: `, and then the advice.
+    """Print warnings and notes on standard error, the warnings first, each after `Warning: `.
 
-    Those `remarks` that `core.text.warning` has made are warnings, too. A remark may have several lines.
+    An entry of `remarks` is a note, unless `core.text.warning` has made it. It may have several lines.
     """
     texts = [*map(warning, warnings), *remarks]
     for text in texts:
@@ -90,6 +94,7 @@ def yaml_text(value: Any, *, bulk: bool = False) -> str:
 
 @functools.cache
 def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
+    """Return a function that dumps a value as YAML, and quotes each string that a reader could misread."""
     import yaml  # noqa: PLC0415 - only where YAML is asked for
 
     from fivespot.adapters.files.scalars import Loader  # noqa: PLC0415
@@ -111,7 +116,7 @@ def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
 
 
 def instant_or_null(at: datetime | None) -> str | None:
-    """Return an instant for JSON and YAML."""
+    """Return an instant as RFC 3339 text for JSON and YAML, or None for None."""
     return format_instant(at) if at is not None else None
 
 

@@ -43,7 +43,10 @@ class _NoAnswer(FivespotError):  # noqa: N818 - a fact about the server
 
 
 def restarts(on_lost_lease: str | None, *, trial: bool = False) -> bool:
-    """Whether the process restarts itself after a lost Lease. By default, only if a person has started it.
+    """Whether the process restarts itself after a lost Lease, instead of exiting.
+
+    `--on-lost-lease` decides. By default, it restarts only if a person has started it: on a terminal, or as a
+    trial outside a pod.
 
     A kubelet, systemd or a script may rely on the exit status 1 (ADR/0063).
     """
@@ -86,7 +89,10 @@ def _first(error: BaseException) -> BaseException:
 
 
 def _allow_all_open_files() -> None:
-    """Each watch has a connection, and each closed Node a watch. The usual soft limit is 1,024, or 256."""
+    """Raise the soft limit of open files as far as the system allows.
+
+    Each watch has a connection, and each closed Node a watch. The usual soft limit is only 1,024, or 256.
+    """
     import resource  # noqa: PLC0415 - not on Windows
 
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -97,6 +103,7 @@ def _allow_all_open_files() -> None:
 
 
 def _told(error: BaseException) -> str:
+    """Return the message for an error that ends the process, with a remedy if one is known."""
     from fivespot.adapters.kube.client.errors import KindNotServed, LeadershipLost  # noqa: PLC0415 - loaded
 
     if isinstance(error, LeadershipLost):
@@ -117,6 +124,7 @@ async def _connect(gateway: "Gateway") -> None:
 
 
 async def _until_signal(run: Run, options: ProcessOptions, at_end: "AtEnd | None", *, restart: bool) -> None:
+    """Connect, and call `run` until it ends or a signal stops it; then await `at_end`."""
     from fivespot.adapters.kube.runtime.manager import identity  # noqa: PLC0415 - not for --help
 
     stop = asyncio.Event()
@@ -174,7 +182,10 @@ async def _restarting(once: Callable[[], Awaitable[None]], stop: asyncio.Event) 
 async def _run_once(
     run: Run, options: ProcessOptions, cluster: "Gateway", stop: asyncio.Event, who: str
 ) -> None:
-    """Run with new connections, caches and metrics: after a lost Lease, the previous ones are stale."""
+    """Serve metrics and health, and call `run` once, with new connections, caches and metrics.
+
+    After a lost Lease, the previous ones are stale. `who` is the identity in the leader election.
+    """
     from fivespot.adapters.kube.runtime.manager import Process, readiness  # noqa: PLC0415
     from fivespot.adapters.telemetry.metrics import Metrics  # noqa: PLC0415 - half a second that other commands need not pay
     from fivespot.adapters.telemetry.server import serving  # noqa: PLC0415

@@ -1,4 +1,4 @@
-"""Lines of CSV in which a user's text stays text."""
+"""Write lines of CSV, escaped so that a spreadsheet does not run a user's text as a formula."""
 
 import functools
 import re
@@ -14,7 +14,7 @@ _NEEDS_QUOTES: Final = re.compile(r'[,"\r\n]')
 
 
 def csv_line(values: Iterable[str | float | datetime | None]) -> str:
-    """Return one line. Times are RFC 3339 in UTC."""
+    """Return the values as one line of CSV. Times are RFC 3339 in UTC."""
     # csv.writer looks at each character again, which takes as long as a whole simulation.
     return ",".join(map(_cell, values))
 

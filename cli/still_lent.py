@@ -24,7 +24,10 @@ _READ_SECONDS: Final = 5.0
 async def warn_of_lent_nodes(
     gateway: Gateway, allowed: AllowedGroups, cached: Collection[MachineView]
 ) -> None:
-    """Log a warning for each Node. If the server does not answer, use the `cached` machines."""
+    """Log a warning for each plain Node that stays lent after the controller stops.
+
+    If the API server does not respond, use the `cached` machines.
+    """
     # Also with --log-level error: these are the last words of the process.
     level = max(logging.WARNING, _LOG.getEffectiveLevel())
     for warning in await _warnings(gateway, allowed, cached):

@@ -1,4 +1,4 @@
-"""The way to the terminal: text from users and clusters stays text, and long work shows progress."""
+"""Terminal output: escape control characters from users and clusters, wrap lines, and show progress."""
 
 import contextlib
 import os
@@ -42,7 +42,10 @@ def terminal_width(stream: Any) -> int:
 
 
 def fold_lines(stream: Any, output: str = "text") -> None:
-    """On a terminal, end long lines between words from now on, as far as the format `output` allows it."""
+    """From now on, wrap long lines between words if `stream` is a terminal.
+
+    `output` is the output format. Only text, tables and the comments of YAML are wrapped.
+    """
 
     def layout(text: str) -> str:
         from fivespot.core.folding import folded, folded_comments  # noqa: PLC0415 - not for --help
@@ -66,7 +69,7 @@ def echo_warning(text: str) -> None:
 
 
 def folded_text(text: "Text", width: int) -> "Text":
-    """Return a text of rich, folded like those of `fold_lines`. Width 0 folds nothing."""
+    """Return a rich `Text`, wrapped at `width` as by `fold_lines`. With width 0, return it unchanged."""
     from rich.text import Text  # noqa: PLC0415 - most commands do not need rich
 
     from fivespot.core.folding import rows_of  # noqa: PLC0415
@@ -81,6 +84,7 @@ def folded_text(text: "Text", width: int) -> "Text":
 
 
 def _clear_terminal(stream: TextIO) -> None:
+    """Stop the spinner before a write to a terminal."""
     if _spinners and stream.isatty():
         _stop_spinner()
 
@@ -106,7 +110,10 @@ def console(*, stderr: bool = False, **options: Any) -> "Console":
 
 @contextlib.contextmanager
 def progress(doing: str, *, after_seconds: float = _PROGRESS_AFTER_SECONDS) -> Iterator[None]:
-    """Show a spinner on standard error, if a terminal, when the block takes long. Output there ends it."""
+    """Show a spinner with the text `doing` if the block takes long and standard error is a terminal.
+
+    Any other output to the terminal stops the spinner.
+    """
     if _spinners or not sys.stderr or not sys.stderr.isatty():
         yield
         return

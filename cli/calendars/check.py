@@ -22,7 +22,7 @@ from fivespot.core.tools.calendar.origin import CalendarOrigin, origin_of
 from fivespot.core.tools.calendar.sessions import SessionCalendar
 
 _SHOWN: Final = 20
-"""Differences that are printed of one schedule."""
+"""The most differences that are printed for one schedule."""
 
 
 @advice_last()

@@ -1,4 +1,4 @@
-"""What `5spot calendar --ics` says about the events that it leaves out, cuts or changes."""
+"""The warnings and notes of `5spot calendar --ics` about events that it leaves out, cuts or changes."""
 
 from collections.abc import Iterator
 from typing import Final
@@ -11,7 +11,7 @@ from fivespot.core.tools.calendar.margins import Margins
 from fivespot.core.zones import canonical
 
 _NAMED: Final = 10
-"""Events that a note names. A shared calendar has thousands of other years."""
+"""The most events that a note names. A shared calendar has thousands of events in other years."""
 
 
 def event_warnings(file: EventFile, calendar: EventCalendar, margins: Margins) -> Iterator[str]:
@@ -38,7 +38,10 @@ def event_notes(file: EventFile) -> Iterator[str]:
 
 
 def zone_warning(file: EventFile, *, has_timezone: bool, has_name: bool) -> str | None:
-    """Return a warning if the schedule's zone may be wrong. The flags say which options the user gave."""
+    """Return a warning if the schedule's time zone may be wrong, else None.
+
+    `has_timezone` and `has_name` say whether the user gave `--timezone` and `--name`.
+    """
     name = one_line(file.name)
     is_home = file.home is not None and canonical(file.home) == canonical(str(file.zone))
     if not (file.needs_zone or has_timezone or has_name or is_home):

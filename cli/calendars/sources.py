@@ -22,7 +22,10 @@ _YEARS_AHEAD: Final = 3
 def read_events(
     path: Path, timezone: str | None, days: Days, during: str, margins: Margins
 ) -> tuple[EventFile, EventCalendar]:
-    """Return the events of a file, and the calendar that they give. Without `timezone`, the file decides."""
+    """Read an iCalendar file; return its events, and the calendar of open and closed times for `days`.
+
+    If `timezone` is None, the time zone is taken from the file.
+    """
     where = zone(timezone) if timezone else None
     (first, last) = days
     with progress(f"reading {path}"):

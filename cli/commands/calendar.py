@@ -202,6 +202,7 @@ def _of_exchange(
     margins: Margins,
     comment: Callable[[str], None],
 ) -> dict[str, Any]:
+    """Return the CapitalMarketsSchedule for an exchange. Pass the comment above it to `comment`."""
     source, calendar = read_sessions(exchange, years, during, margins)
     spec = spec_of_sessions(calendar)
     sessions = sum(calendar.first <= day <= calendar.last for day in source.calendar.sessions)
@@ -233,7 +234,10 @@ def _of_events(
     margins: Margins,
     comment: Callable[[str], None],
 ) -> dict[str, Any]:
-    """Return a schedule, or without a name only its overrides."""
+    """Return the TimeBasedSpotSchedule for an iCalendar file, or only its overrides if `name` is None.
+
+    Print the warnings and notes about the events, and pass the comments above the manifest to `comment`.
+    """
     source, calendar = read_events(path, timezone, years, during, margins)
     warnings = list(event_warnings(source, calendar, margins))
     of_zone = zone_warning(source, has_timezone=timezone is not None, has_name=name is not None)
@@ -275,7 +279,7 @@ def _of_events(
 def _made_from(
     source: ExchangeCalendar | EventFile, calendar: SessionCalendar | EventCalendar, margins: Margins
 ) -> dict[str, str]:
-    """Return the annotations that `--check` reads."""
+    """Return the annotations that record the source of a schedule. `--check` reads them."""
     return {
         CALENDAR: source.name,
         CALENDAR_SOURCE: source.source,

@@ -29,7 +29,7 @@ _LOG = logging.getLogger(__name__)
 
 
 def cap_option(flag: str, text: str) -> Callable[[F], F]:
-    """Return the option for a limit. The default is no limit."""
+    """Return a click option for a concurrency limit, such as `--max-draining`. The default is no limit."""
     return setting(
         flag,
         type=click.IntRange(1),

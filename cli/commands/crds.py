@@ -1,4 +1,4 @@
-"""`5spot crds`: the CustomResourceDefinitions that the models make."""
+"""`5spot crds`: print the CustomResourceDefinitions, which are generated from the models."""
 
 import json
 from pathlib import Path

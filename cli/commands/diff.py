@@ -138,7 +138,10 @@ def command(
 
 @contextlib.contextmanager
 def _errors_above_one() -> Iterator[None]:
-    """End with status 2 after any error, even a bug: a pipeline takes status 1 for a difference."""
+    """Print any error of the block, even a bug, and exit with status 2.
+
+    Status 1 would be wrong: to a pipeline, it means that the fleets differ.
+    """
     try:
         yield
     except Exception as error:

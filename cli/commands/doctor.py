@@ -1,4 +1,4 @@
-"""`5spot doctor`: what the machine controller needs, looked for in a live cluster."""
+"""`5spot doctor`: check that a live cluster has all that the machine controller needs."""
 
 import asyncio
 import sys

@@ -125,7 +125,7 @@ def command(
 
 
 def _scrolls(lines: Sequence[str]) -> bool:
-    """Return whether the first line, which is the answer, would leave the screen of a terminal."""
+    """Return whether the output is a terminal and so long that its first line, the result, scrolls away."""
     width, height = shutil.get_terminal_size()
     # A prompt may take two rows.
     return sys.stdout.isatty() and sum(len(rows_of(line, width)) for line in lines) > height - 2
@@ -139,6 +139,7 @@ def _from_cluster(
     *,
     allow_local: bool,
 ) -> tuple[Fleet, Obstacles]:
+    """Read the selected fleet from the cluster, and the obstacles, such as outages and pauses."""
     import asyncio  # noqa: PLC0415 - files need no client
 
     from fivespot.adapters.kube.client.fleet import read_fleet  # noqa: PLC0415

@@ -113,6 +113,7 @@ def command(
 
 
 def _print(report: HistoryReport, output: str, *, by_month: bool, is_named: bool) -> None:
+    """Print the report. `is_named` means that the user has named one machine: list its windows."""
     if output == "json":
         echo_json(views.as_json(report))
     elif output == "csv":
@@ -143,7 +144,7 @@ def _month_of(text: str, at: datetime) -> datetime:
 def _from_files(
     paths: tuple[str, ...], selection: Selection, allowed: "AllowedGroups"
 ) -> tuple[Fleet, datetime]:
-    """Return the selected machines, and the last change of any machine in the files."""
+    """Return the selected machines of the files, and the time of the last change of any machine in them."""
     whole = load_fleet(paths, allowed, selection.scope())
     require_sound(whole, paths, "counted")
     try:
@@ -160,6 +161,7 @@ async def _from_cluster(
     *,
     needs_zone: bool,
 ) -> tuple[Fleet, Outages]:
+    """Read the selected machines and the outages. With `needs_zone`, also read the machines' schedules."""
     from fivespot.adapters.kube.client.fleet import read_fleet, read_machines  # noqa: PLC0415 - files need no client
     from fivespot.adapters.kube.doctor.outages import read_outages  # noqa: PLC0415
 

@@ -103,11 +103,13 @@ def command(
 
 
 def _why_node_stays_open(machine: MachineView) -> str:
+    """Return why the controller cannot close the machine's plain Node; empty if it can, or has none."""
     # Cluster API resets its hosts without the child cluster.
     return why_pods_stay(machine) if machine.intent.node_name else ""
 
 
 def _on(machine: MachineView) -> str:
+    """Return the end of the message after the kill switch was turned on: what happens to the machine."""
     if why := _why_node_stays_open(machine):
         return f"on, but the controller cannot close its Node: {why}"
     out = worded(machine, "out of the cluster", "closed")
@@ -115,6 +117,7 @@ def _on(machine: MachineView) -> str:
 
 
 def _off(machine: MachineView) -> str:
+    """Return the end of the message after the kill switch was turned off: which rule decides now."""
     if killed_by(machine):
         return "off, but that of another machine with the same host is on"
     after = attrs.evolve(machine, intent=attrs.evolve(machine.intent, kill_switch=False))

@@ -49,7 +49,7 @@ _STATES: Final = ("on", "off")
 
 
 class _LastWord(click.Choice[str]):
-    """`on` or `off`; with --clear, the last machine."""
+    """The click type of the last argument: `on` or `off`, or with --clear the name of the last machine."""
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
         MACHINE.convert(value, param, ctx)
@@ -57,7 +57,11 @@ class _LastWord(click.Choice[str]):
 
 
 def _state_argument(command: Callable[..., None]) -> Callable[..., None]:
-    """Add `[on|off]` after the machines. Click assigns the last word to it, even if that is a machine."""
+    """Add the argument `[on|off]` after the machines.
+
+    Click assigns the last word to this argument even if it names a machine. Such a word is moved to
+    `machines`.
+    """
 
     @click.argument("state", required=False, type=_LastWord(_STATES), metavar="[on|off]")
     @functools.wraps(command)
@@ -151,6 +155,7 @@ def command(
 
 
 async def _end(gateway: "Gateway", fleet: Fleet, until: TypedTime) -> datetime:
+    """Return the instant that `--until` means. Fail with a usage error if it is not in the future."""
     from fivespot.adapters.kube.client.fleet import with_providers  # noqa: PLC0415 - not for --help
 
     if until.needs_zone:
@@ -176,10 +181,11 @@ async def replace_override(
     dry_run: bool = False,
     many: bool = False,
 ) -> MachineResult:
-    """Replace the override of a machine, also one of the first release. None removes it.
+    """Replace the override of a machine, even one that the first release made. None removes the override.
 
-    If the machine is one of `many`, it keeps an `off` that lasts longer than the new `off`. `stored` is its
-    object, which shows whether another tool will undo the change.
+    `many` means that the command changes several machines. The machine then keeps an `off` that lasts
+    longer than the new `off`. `stored` is the machine's object as the API server returned it; its
+    `managedFields` show whether another tool will undo the change.
 
     Raises:
         FivespotError: a request failed, or the override cannot be removed.
@@ -236,7 +242,10 @@ def _told(
     dry_run: bool,
     is_blocked: bool,
 ) -> str:
-    """Return what applies now, until when, and which stronger rule decides instead."""
+    """Return the result message: which override applies now, until when, and whether a rule outranks it.
+
+    `own` is the schedule that decides without the override. `is_blocked` selects the text for an outage.
+    """
     decides = f"{own.label if own is not None else 'its provider'} decides{stronger_rule(machine)}"
     if override is None:
         return f"{'would have' if dry_run else 'has'} no override: {decides}"

@@ -28,7 +28,7 @@ _FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 
 
 def _check_base_url(_context: click.Context, _option: click.Parameter, url: str | None) -> str | None:
-    """Refuse what is not a base URL, without repeating it: it may contain a password."""
+    """Fail with a usage error unless `url` is a base URL. The error omits it: it may contain a password."""
     if url is not None and not _BASE_URL.fullmatch(url):
         raise click.BadParameter(
             "write the base URL of Prometheus (http or https) without credentials; "
@@ -140,10 +140,10 @@ def run(
 
 
 async def run_beside(controller: "Process", election: "Election") -> None:
-    """Run all providers in the process of the machine controller, until it stops.
+    """Run all providers in the process of the machine controller, until that process stops.
 
-    They compete for their usual Lease, so they never publish together with installed providers. A client is
-    fenced by one Lease, so they need their own.
+    The providers compete for their usual Lease, so they never publish at the same time as installed
+    providers. They get an API client of their own, because a client is fenced by only one Lease.
     """
     async with controller.gateway.second_client() as gateway:
         running = attrs.evolve(controller, gateway=gateway, is_main=False)

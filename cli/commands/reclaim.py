@@ -140,7 +140,10 @@ def request(
 async def _request(
     child: "Gateway", machine: MachineView, reason: str, *, many: bool, dry_run: bool
 ) -> MachineResult:
-    """Write the request on the machine's Node. Among many, a machine that is out already is no failure."""
+    """Write a reclaim request on the machine's Node, and return the result.
+
+    `many` means that several machines were chosen. One that is not lent is then unchanged, not a failure.
+    """
     from fivespot.adapters.kube.client.errors import Invalid, NotFound  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
 
@@ -217,6 +220,7 @@ def release(
 async def _release(
     gateway: "Gateway", machine: MachineView, stored: Mapping[str, Any], *, dry_run: bool
 ) -> MachineResult:
+    """Release a reclaimed machine by setting its release annotation, and return the result."""
     from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
 
     key = machine.metadata.key

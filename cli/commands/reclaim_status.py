@@ -1,4 +1,4 @@
-"""`5spot reclaim status`: the reclaimed machines, and in an outage the owners who wait."""
+"""`5spot reclaim status`: list the reclaimed machines, and in an outage the owners whose requests wait."""
 
 import asyncio
 
@@ -120,6 +120,7 @@ def _as_json(out: ReclaimedMachine, state: str) -> dict[str, object]:
 
 
 def _until(out: ReclaimedMachine) -> str:
+    """Return the text of the column UNTIL: the events and times that end the reclaim."""
     ends = (
         out.owner_event,
         format_instant(out.until) if out.until else "",
@@ -151,6 +152,7 @@ def _print_table(found: list[tuple[ReclaimedMachine, str]], outages: Outages) ->
 
 
 def _print_running_pods(machine: MachineView) -> None:
+    """Print on standard error which pods may still run on the Node of a reclaimed machine."""
     if (out := reclaimed(machine)) is None:
         return
     # A hold begins before the kubelet of a plain Node has confirmed the end of its pods.

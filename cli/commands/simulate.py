@@ -46,7 +46,7 @@ _OF_A_RUN = {
     "join_delay": "--join-delay",
     "remove_delay": "--remove-delay",
 }
-"""Options that mean nothing beside --at."""
+"""The options that cannot be combined with --at, by the name of their parameter."""
 
 
 @click.command("simulate")
@@ -184,6 +184,7 @@ def command(
 
 
 def _refuse_beside_at(output: str) -> None:
+    """Fail with a usage error if an option or the output format cannot be combined with `--at`."""
     if output in (*_PICTURES, "csv"):
         raise click.UsageError(f"-o {output} and --at exclude each other; use --from")
     for name, option in _OF_A_RUN.items():
@@ -202,7 +203,7 @@ def _selected(whole: Fleet, selection: Selection) -> Fleet:
 
 
 def _selected_events(events: Sequence[ScriptEvent], fleet: Fleet) -> tuple[list[ScriptEvent], list[str]]:
-    """Return the events of the selected objects, and a remark if there are others."""
+    """Return the script's events that concern objects of `fleet`, and a remark if others were left out."""
     kept = {it.key for it in fleet.machines} | {it.key for it in fleet.providers}
     others = {"/".join(it.target[1:]) for it in events if (it.machine or it.target) not in kept}
     remark = f"script:  left out the events of {counted(len(others), 'unselected object')}: {listed(others)}"

@@ -26,7 +26,7 @@ from fivespot.core.tools.views.overview import Overview, of_cluster
 
 _REFRESH_SECONDS: Final = 2.0
 _REST: Final = 5
-"""--watch waits at least so many times as long as a refresh took, so that a large fleet spares the server."""
+"""--watch waits at least this many times as long as a refresh took, to limit the load on the API server."""
 
 
 @click.command("status")
@@ -93,7 +93,7 @@ def command(
 
 
 def _scope(selection: Selection, default: str) -> str:
-    """Return where the machines are from: `namespace floor-2 with team=rates`."""
+    """Describe the selection for the heading of the output, such as `namespace floor-2 with team=rates`."""
     named = {key.rpartition("/")[0] for key in selection.full_names(default)}
     scopes = named or {selection.scope(default) or ""}
     noun = "namespaces" if len(scopes) > 1 else "namespace"
@@ -102,6 +102,7 @@ def _scope(selection: Selection, default: str) -> str:
 
 
 async def _refresh(read: Callable[[], Awaitable[Overview]], screen: StatusScreen) -> None:
+    """Read and show the status again and again, for `--watch`. After an error, show it and retry."""
     took = 0.0
     while True:
         await asyncio.sleep(max(_REFRESH_SECONDS, _REST * took))

@@ -1,4 +1,4 @@
-"""`5spot uninstall`: let every machine go. A Machine stays in its cluster, and a plain Node closed."""
+"""`5spot uninstall`: delete all ScheduledMachines. Machines stay in their clusters; plain Nodes close."""
 
 import asyncio
 from collections.abc import Sequence
@@ -113,7 +113,10 @@ def command(
 async def _uninstall(
     cluster: ClusterAccess, namespace: str | None, drain_timeout: timedelta | None, open_nodes: bool
 ) -> "tuple[list[Object], list[Cleanup], str]":
-    """Return the machines, the changes to Nodes and a summary. Without `drain_timeout`, change nothing."""
+    """Delete the ScheduledMachines; return them, the changes to their Nodes, and a summary for the user.
+
+    If `drain_timeout` is None, this is a dry run, and nothing is changed.
+    """
     from fivespot.adapters.kube.client.errors import KindNotServed  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.uninstall import clean_nodes, release  # noqa: PLC0415
 
@@ -163,7 +166,10 @@ async def _uninstall(
 
 
 async def _next_step(gateway: "Gateway", resource: "Resource", advice: str) -> str:
-    """Advise to delete the CRDs only if no namespace has a machine. GitOps may have created some again."""
+    """Return `advice`, on deleting the CRDs, if no namespace has a machine; else advice to keep them.
+
+    A GitOps tool may have created some of the deleted machines again.
+    """
     from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - not for --help
 
     try:
@@ -185,10 +191,10 @@ async def _wait_for_nodes(
     *,
     open_nodes: bool,
 ) -> None:
-    """Wait until the controller has let these machines with `spec.node` go.
+    """Wait until these deleted machines with `spec.node` are gone: the controller first closes their Nodes.
 
     Raises:
-        click.ClickException: some still exist after this time.
+        click.ClickException: some still exist after `drain_timeout`.
     """
     from fivespot.adapters.kube.uninstall import wait_until_gone  # noqa: PLC0415 - not for --help
 
@@ -226,7 +232,9 @@ async def _closed_nodes(gateway: "Gateway", machines: "Sequence[Object]") -> lis
 async def _wait_for_collector(
     gateway: "Gateway", resource: "Resource", namespace: str | None, machines: "Sequence[Object]"
 ) -> None:
-    """Return when the objects are gone. Before that, deleting the CRD would remove their machines.
+    """Wait until Kubernetes' garbage collector has removed these deleted ScheduledMachines.
+
+    Until then, deleting the CRD would also delete their Machines of Cluster API.
 
     Raises:
         click.ClickException: some still exist after a minute.

@@ -18,7 +18,10 @@ from fivespot.core.names import MACHINE_API_VERSION, MACHINE_KIND
 
 
 async def find_undo(gateway: Gateway, machine: MachineView) -> Undo:
-    """Return how to remove the override. A user who cannot read schedules can still override others."""
+    """Read the schedules of an override that the first release made, and return how to remove it.
+
+    A failed read raises no error, so that a user who cannot read schedules can still override other machines.
+    """
     schedules = {}
     unreadable = ""
     for kind in KINDS:
@@ -34,7 +37,10 @@ async def find_undo(gateway: Gateway, machine: MachineView) -> Undo:
 
 
 async def delete_schedules(gateway: Gateway, undo: Undo) -> None:
-    """Delete the schedules. The machine does not refer to them any more, so a failure is only a warning."""
+    """Delete the schedules of an override that the first release made.
+
+    The machine does not refer to them any more, so a failure is only a warning.
+    """
     for kind, meta in undo.deletions:
         shown = f"{kind.name}/{meta.name} of an earlier override"
         try:

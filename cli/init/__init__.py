@@ -1,1 +1,1 @@
-"""The parts of `5spot init`: its options, its pattern, and its two sources of hosts."""
+"""The parts of `5spot init`: its options, the manifests that it copies, and reading a sheet or Nodes."""

@@ -28,7 +28,7 @@ UNCHECKED: Final = (
     "--overwrite prints it without this check, and `kubectl create` replaces nothing"
 )
 _ANSWER_TIMEOUT: Final = 5
-"""Seconds for the first answer of a cluster that the command can do without."""
+"""Seconds to wait for the first response of the cluster, if the command also works without it."""
 _REPLACES: Final = (
     "an apply replaces schedules and machines of the same names; preview it with `5spot diff FILE`"
 )
@@ -36,14 +36,15 @@ _REPLACES: Final = (
 
 @attrs.define
 class ClusterReading:
-    """What could be read of a cluster.
+    """The objects that `5spot init` could read from a cluster.
 
     Attributes:
-        existing: by the namespace that a manifest names.
-        namespace: that of the context.
+        existing: the stored machines and schedules, by the namespace that a manifest names; None is the key
+            for manifests without one.
+        namespace: the default namespace of the kubeconfig's context.
         nodes: all Nodes by name; None if they were not read.
         node_labels: all labels of each Node.
-        pods: those of the open Nodes that get their first machine.
+        pods: the pods of each open Node that gets its first machine, by the name of the Node.
     """
 
     existing: dict[str | None, Existing] = attrs.field(factory=dict)
@@ -67,10 +68,11 @@ def unread_note(what: str, why: str) -> str:
 def read_cluster(
     cluster: ClusterAccess, options: InitOptions, machines: Sequence[Manifest]
 ) -> ClusterReading:
-    """Read what the machines could affect.
+    """Return the objects of the cluster that applying `machines` could affect.
 
-    Without a kubeconfig, or with `--overwrite`, a failure gives only a note. So it does for Cluster API,
-    unless an option names the cluster: released scripts print such a sheet without one.
+    If the cluster cannot be read, this raises FivespotError. In three cases, it only adds a note to the
+    result: there is no kubeconfig; `--overwrite` is given; or the sheet is for Cluster API and no option
+    names the cluster. Scripts for earlier releases print such a sheet without a cluster.
     """
     from fivespot.adapters.kube.client.errors import NoKubeconfig  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.existing import require_response  # noqa: PLC0415
@@ -114,6 +116,7 @@ async def _read_namespaces(
     *,
     is_required: bool,
 ) -> None:
+    """Fill `read.existing` with the stored objects of each namespace that `machines` name."""
     from fivespot.adapters.kube.client import errors, existing  # noqa: PLC0415 - not for --help
 
     stored = await existing.read_all_machines(gateway)
@@ -131,6 +134,7 @@ async def _read_namespaces(
 
 
 async def _read_nodes(gateway: "Gateway", read: ClusterReading, machines: Sequence[Manifest]) -> None:
+    """Fill `read` with the Nodes, their labels, and the pods of those that get their first machine."""
     from fivespot.adapters.kube.client import errors, existing  # noqa: PLC0415 - not for --help
 
     try:

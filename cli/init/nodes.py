@@ -1,4 +1,4 @@
-"""`5spot init --nodes`: the machines for the Nodes of names or a selector."""
+"""`5spot init --nodes`: print a machine for each Node that is named, or matches a label selector."""
 
 import asyncio
 from collections.abc import Sequence
@@ -82,7 +82,7 @@ async def _compute(
 
 
 def _output(options: InitOptions, wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> Output:
-    """Return all manifests with `--overwrite`; otherwise those that change nothing."""
+    """Return the manifests to print: all with `--overwrite`, else those that change no stored object."""
     if options.overwrite:
         namespace = wanted.machines[0]["metadata"]["namespace"]
         return update([*wanted.providers, *wanted.machines], {namespace: existing}, namespace, options.stock)
@@ -93,7 +93,10 @@ def _output(options: InitOptions, wanted: Output, nodes: Sequence[NodeView], exi
 
 
 async def _existing(gateway: "Gateway", namespace: str, options: InitOptions) -> tuple[Existing, list[str]]:
-    """Return the objects of the cluster. If they are forbidden, `--overwrite` gets a warning instead."""
+    """Return the stored machines and schedules of the cluster, and warnings.
+
+    If the user may not read them, raise FivespotError; with `--overwrite`, return a warning instead.
+    """
     from fivespot.adapters.kube.client.errors import Forbidden  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.existing import read_existing, read_namesakes  # noqa: PLC0415
 

@@ -35,7 +35,10 @@ _ONLY_WITH_PLAIN_NODES: Final = {
 
 
 class SheetFile(click.File):
-    """The file of a sheet. After --nodes, the argument is more likely a second name."""
+    """The click type of the argument SHEET.
+
+    After --nodes, a missing file is more likely a second Node name, and the error message says so.
+    """
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> IO[Any]:
         """Open the file."""
@@ -50,14 +53,14 @@ class SheetFile(click.File):
 
 
 def size(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
-    """Return a size such as `8Gi`."""
+    """Click callback: return the text if it is a size such as `8Gi`, else fail with a usage error."""
     if text is not None and not SIZE.fullmatch(text):
         raise click.BadParameter(f"{text!r}: write a size above 0 with Mi, Gi or Ti, such as 8Gi")
     return text
 
 
 def rejoin(_context: click.Context, _option: click.Parameter, text: str | None) -> dict[str, str]:
-    """Return the field of `spec.reclaim` for `--rejoin`."""
+    """Click callback: return the field of `spec.reclaim` that `--rejoin` sets, with its value."""
     try:
         return {} if text is None else rejoin_field(text)
     except InvalidSpec as error:
@@ -65,7 +68,7 @@ def rejoin(_context: click.Context, _option: click.Parameter, text: str | None) 
 
 
 def away_for(_context: click.Context, _option: click.Parameter, span: timedelta | None) -> str | None:
-    """Return a duration as the API has it."""
+    """Click callback: return the duration of `--away-for` in the format of the API, such as `10m`."""
     try:
         return None if span is None else duration_text(span)
     except InvalidSpec as error:
@@ -73,7 +76,7 @@ def away_for(_context: click.Context, _option: click.Parameter, span: timedelta 
 
 
 def cores(_context: click.Context, _option: click.Parameter, text: str | None) -> str | None:
-    """Return a number of cores such as `500m`."""
+    """Click callback: return the text if it is a number of cores such as `500m`, else fail."""
     if text is not None and cores_in(text) is None:
         raise click.BadParameter(f"{text!r}: {CORES_REMEDY}")
     return text
@@ -100,7 +103,10 @@ def mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[s
 
 
 def require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
-    """Refuse SHEET with --nodes, neither of them, and with --nodes the options of a sheet."""
+    """Fail with a usage error unless exactly one of SHEET and --nodes is given.
+
+    With --nodes, also refuse an invalid selector, and the options that only work with a sheet.
+    """
     if (sheet is None) == (not nodes):
         raise click.UsageError(f"give SHEET or --nodes NAME{'' if sheet is None else ', but not both'}")
     for text in nodes:
@@ -111,7 +117,7 @@ def require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
 
 
 def require_one_way(pattern: FleetPattern) -> None:
-    """Refuse the options of the other way of lending."""
+    """Fail if an option for Cluster API is given for plain Nodes, or the other way round."""
     if pattern.is_plain:
         _refuse(_ONLY_WITH_CLUSTER_API, "plain Nodes, which a sheet lists without --cluster")
     else:
@@ -119,6 +125,7 @@ def require_one_way(pattern: FleetPattern) -> None:
 
 
 def _refuse(refused: Mapping[str, str], source: str) -> None:
+    """Fail with a usage error if an option of `refused` was given. `refused` has the reason for each."""
     context = click.get_current_context()
     for option in context.command.params:
         name = option.name or ""
@@ -127,7 +134,10 @@ def _refuse(refused: Mapping[str, str], source: str) -> None:
 
 
 def require_agent(pattern: FleetPattern, *, has_programs: bool, give: str) -> None:
-    """Refuse the options that need the node agent, if the machines get none."""
+    """Fail with a usage error if an option needs the node agent, but the machines would get none.
+
+    `give` says how the user can add programs; it is part of the error message.
+    """
     given = click.get_current_context().params
     if given[LOAD.key] and not waits_for_owner(pattern.machine):
         raise click.UsageError("--on-load needs --away-for: for how long the load has to be low, such as 10m")

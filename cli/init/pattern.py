@@ -1,4 +1,4 @@
-"""`5spot init`: the machine that it copies, which is the default one or that of `--like`."""
+"""`5spot init`: the pattern, which is the machine that it copies for each host: built in, or of `--like`."""
 
 import os
 import re
@@ -31,12 +31,13 @@ _K0S_VERSION: Final = re.compile(r"v[0-9]+\.[0-9]+\.[0-9]+(-[a-z]+\.[0-9]+)?\+k0
 
 @attrs.frozen(kw_only=True)
 class InitOptions:
-    """What the options ask for, with a sheet or with Nodes.
+    """The options of `5spot init` that apply both to a sheet and to `--nodes`.
 
     Attributes:
         notes: what the user must know about the pattern.
-        stock: None if the schedules are those of `--like`.
-        programs: those of `--program`.
+        stock: which options the user gave for the built-in schedule; None if the schedules come from
+            `--like`.
+        programs: the values of `--program`.
         labels: the columns or keys of `--label`.
     """
 
@@ -77,6 +78,7 @@ def built_in_pattern(
 
 
 def _local_zone() -> str | None:
+    """Return the IANA name of this computer's time zone, from TZ or /etc/localtime; None if unknown."""
     named = os.environ.get("TZ", "").lstrip(":") or "/etc/localtime"
     name = os.path.realpath(named).rpartition("zoneinfo/")[2] if named.startswith("/") else named
     return name if name in zones.names() else None
@@ -85,7 +87,7 @@ def _local_zone() -> str | None:
 def file_pattern(
     path: str, allowed: AllowedGroups, *, for_nodes: bool | None
 ) -> tuple[FleetPattern, list[str]]:
-    """Return the pattern of a file, and what the copies do not get."""
+    """Return the pattern in the file of `--like`, and warnings about what is not copied from it."""
     documents, problems = load_documents([path])
     fleet = Fleet.from_documents(documents, problems, allowed)
     require_sound(fleet, [path], "printed")

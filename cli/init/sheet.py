@@ -140,7 +140,7 @@ def _manifests(
 def _with_node_labels(
     manifests: Sequence[Manifest], keys: Sequence[str], read: ClusterReading
 ) -> tuple[list[Manifest], Sequence[str]]:
-    """Return the manifests with these labels of the Nodes, and notes."""
+    """Copy the labels `keys` from each Node to its machine; return all manifests, and notes."""
     if keys and read.nodes is None:
         echo_remarks(read.notes)
         message = f"{keys[0]!r}: no such column has a value, and the Nodes could not be read"
@@ -152,7 +152,10 @@ def _with_node_labels(
 
 
 def _in_namespaces(found: Output, default: str) -> Output:
-    """Return the manifests, each with its namespace, since the consent of a Node names it."""
+    """Return the manifests, with the namespace `default` on each that has none.
+
+    The namespace must be explicit, because the consent label of a Node names it.
+    """
 
     def placed(body: Manifest) -> Manifest:
         return with_value(body, "metadata.namespace", body["metadata"].get("namespace", default))
@@ -163,7 +166,7 @@ def _in_namespaces(found: Output, default: str) -> Output:
 
 
 def _node_notes(machines: Sequence[Manifest], read: ClusterReading, pattern: FleetPattern) -> list[str]:
-    """Return what the first drain evicts, and the commands for the consent."""
+    """Return notes on the pods that the first drain evicts, and the commands that set the consent label."""
     by_namespace = grouped(machines, lambda it: it["metadata"]["namespace"])
     names = {namespace: [*map(host_of, same)] for namespace, same in by_namespace.items()}
     if (nodes := read.nodes) is None:
@@ -179,6 +182,7 @@ def _node_notes(machines: Sequence[Manifest], read: ClusterReading, pattern: Fle
 
 
 def _copy_notes(pattern: FleetPattern) -> list[str]:
+    """Return a warning for each host-specific word in the pattern's spec that all copies would repeat."""
     return [
         warning(
             f"the pattern's spec contains {word}, and so do the copies; "
@@ -189,6 +193,7 @@ def _copy_notes(pattern: FleetPattern) -> list[str]:
 
 
 def _memory_notes(pattern: FleetPattern) -> list[str]:
+    """Return notes on the owner's memory, such as that pods may take all of it if none is reserved."""
     spec = pattern.machine["spec"]
     if (notes := owner_first_notes(pattern.machine)) or reserves_memory(spec["bootstrapSpec"]):
         return notes
@@ -196,6 +201,7 @@ def _memory_notes(pattern: FleetPattern) -> list[str]:
 
 
 def _require_labels(sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, str]) -> None:
+    """Fail with a usage error if a column for a label is empty, or two columns give the same label key."""
     filled = filled_columns(sheet.rows)
     keys: dict[str, str] = {}
     for name in labels:

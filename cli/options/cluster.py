@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 @attrs.frozen
 class ClusterAccess:
-    """The cluster that the options of a command name. None means the default.
+    """The cluster and the user that a command's options name. A field that is None means the default.
 
     Attributes:
         acting_as: a user to impersonate.

@@ -12,6 +12,7 @@ from fivespot.core.names import BOOTSTRAP_GROUPS, INFRASTRUCTURE_GROUPS
 
 
 def _option(of: str, default: tuple[str, ...]) -> Callable[[F], F]:
+    """Return the option `--bootstrap-group` or `--infrastructure-group`; `of` is its first word."""
     return setting(
         f"--{of}-group",
         f"{of}_groups",
@@ -25,7 +26,10 @@ def _option(of: str, default: tuple[str, ...]) -> Callable[[F], F]:
 
 
 def group_options(command: F) -> F:
-    """Add both options to a command, which gets them as `allowed` (AllowedGroups). Refuse invalid groups."""
+    """Add `--bootstrap-group` and `--infrastructure-group` to a command, and refuse invalid groups.
+
+    The command gets both as `allowed` (AllowedGroups).
+    """
 
     @functools.wraps(command)
     def gathered(

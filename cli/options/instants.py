@@ -22,7 +22,7 @@ _SANDBOX_TIME: Final = "fivespot.sandbox_time"
 
 
 class Typed(click.ParamType[T]):
-    """A value that a function of `core/typed_time.py` reads."""
+    """A click parameter type whose text is parsed by a function of `core/typed_time.py`."""
 
     def __init__(self, name: str, parse: Callable[[str], T]) -> None:
         self.name = name
@@ -37,14 +37,14 @@ class Typed(click.ParamType[T]):
 
 
 def present() -> datetime:
-    """Return the present, in whole seconds; after `follow_clock`, that of a sandbox."""
+    """Return the current time in whole seconds; after `follow_clock` on a sandbox, the sandbox's time."""
     ctx = click.get_current_context(silent=True)
     of_sandbox: datetime | None = ctx.meta.get(_SANDBOX_TIME) if ctx else None
     return (of_sandbox or datetime.now(UTC)).replace(microsecond=0)
 
 
 async def follow_clock(gateway: "Gateway") -> None:
-    """If the cluster is a sandbox, let `present` return the time that it has now."""
+    """If the cluster is a sandbox, read its simulated time, and make `present` return that from now on."""
     from fivespot.adapters.kube.client.sandbox_time import sandbox_time  # noqa: PLC0415 - not for --help
 
     click.get_current_context().meta[_SANDBOX_TIME] = await sandbox_time(gateway)
@@ -62,10 +62,10 @@ def instant_of(
 
     Args:
         typed: the value of the option.
-        flag: its name.
-        fleet: its schedules have the zone of a time without one.
+        flag: the name of the option, for messages.
+        fleet: the time zone of its schedules applies to a time without a zone.
         after: see `TypedTime.resolve`.
-        display_tz: counts if the schedules have no zone, or several.
+        display_tz: the time zone to use if the schedules have none, or several.
 
     Raises:
         click.BadParameter: the time is ambiguous, or does not exist.
@@ -86,7 +86,7 @@ def instant_of(
 
 
 class Zone(click.ParamType[str]):
-    """An IANA zone of the pinned tzdata."""
+    """A click parameter type for the name of an IANA time zone that the pinned tzdata has."""
 
     name = "zone"
 

@@ -19,11 +19,11 @@ def _is_machine_kind(text: str) -> bool:
 
 
 class ObjectName(click.ParamType[str]):
-    """The name of an object.
+    """A click parameter type for the name of a Kubernetes object.
 
     Args:
         what: kind of object, for messages.
-        longest: the most characters.
+        longest: the maximum length of the name.
         dots: whether the name may have dots. Namespaces may not.
     """
 
@@ -46,7 +46,7 @@ class ObjectName(click.ParamType[str]):
 
 
 class MachineName(ObjectName):
-    """`NAME` or `NAMESPACE/NAME`, each also after `sm/`. The value is without `sm/`."""
+    """A click parameter type for `NAME` or `NAMESPACE/NAME`. A leading `sm/` is accepted and removed."""
 
     name = "machine"
 

@@ -32,8 +32,8 @@ class ProcessOptions:
     """The options of `process_options`.
 
     Attributes:
-        metrics_port: of /metrics; None if it is not served.
-        health_port: of /healthz and /readyz; None if they are not served.
+        metrics_port: the port that serves /metrics; None if it is not served.
+        health_port: the port that serves /healthz and /readyz; None if they are not served.
         bind_address: the address on which both ports listen.
     """
 
@@ -97,7 +97,10 @@ def process_options(command: F) -> F:
 def _or_rust_variable(
     variable: str, values: Mapping[str, str]
 ) -> Callable[[click.Context, click.Parameter, str], str]:
-    """Return a callback that replaces an option's default by a finos/5-spot variable, like `info,kube=warn`.
+    """Return a click callback that takes an option's default from a variable of finos/5-spot.
+
+    The environment variable has the syntax of RUST_LOG, such as `info,kube=warn`. `values` maps its values to
+    ours.
 
     Unknown values are no error, because the variable may be meant for another program.
     """
@@ -118,7 +121,10 @@ def in_pod() -> bool:
 
 
 def _port(given: int | None, in_a_pod: int) -> int | None:
-    """Return the port. Only a pod has a default: elsewhere, two processes may share a machine."""
+    """Return the port to listen on, or None to serve nothing. `given` is the option; 0 turns it off.
+
+    The default, `in_a_pod`, applies only in a pod: elsewhere, two processes may share a machine.
+    """
     if given is None:
         return in_a_pod if in_pod() else None
     return given or None

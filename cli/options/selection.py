@@ -24,7 +24,7 @@ def selection_options(
     """Add `-n`, `-A` and `-l` to a command. It gets them as `selection`, with the names in `machines`.
 
     Args:
-        default: where the command looks without `-n` and `-A`; for the help.
+        default: where the command looks without `-n` and `-A`, as the help text says it.
         labels: whether to add `-l`.
     """
     shown = f"Namespace of the machines.  [default: {default}]"
@@ -72,7 +72,10 @@ def _require_names_in_scope(selection: Selection) -> None:
 
 
 def require_one_scope(selection: Selection) -> None:
-    """Refuse `-n` with `-A`. A command that changes machines must not ignore `-n`, as those that read do."""
+    """Fail with a usage error if both `-n` and `-A` are given.
+
+    Commands that only read ignore `-n` then. A command that changes machines must not.
+    """
     if selection.namespace and selection.all_namespaces:
         raise click.UsageError("-n and -A exclude each other; remove one of them")
 

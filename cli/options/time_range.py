@@ -23,7 +23,7 @@ def range_options(start_help: str, end_help: str) -> Callable[[F], F]:
 def time_range(
     start: TypedTime, end: TypedTime, fleet: Fleet, display_tz: str | None
 ) -> tuple[datetime, datetime]:
-    """Return both instants. A range that is empty or too long is a usage error."""
+    """Return the instants of `--from` and `--to`. A range that is empty or too long is a usage error."""
     begin = instant_of(start, "--from", fleet, display_tz=display_tz)
     until = instant_of(end, "--to", fleet, after=begin, display_tz=display_tz)
     if not timedelta() < until - begin <= MAX_LENGTH:

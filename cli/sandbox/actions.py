@@ -1,4 +1,4 @@
-"""What the keys of the live table do to the selected machine. kubectl could send the same requests."""
+"""The actions behind the keyboard shortcuts of the live table. kubectl could send the same requests."""
 
 from collections.abc import Mapping
 from typing import Any, Final
@@ -19,7 +19,7 @@ _PROGRAM: Final = "java"
 
 
 class Actions:
-    """Sends the requests. Each method returns a sentence about what it did.
+    """Sends the API requests for the keyboard shortcuts. Each method returns a sentence about what it did.
 
     All raise FivespotError if the machine is not in a state for that, or if the server refuses the request.
     """
@@ -32,7 +32,7 @@ class Actions:
     async def start_program(self, key: Key) -> str:
         """Request a reclaim, as the node agent does when the owner starts a program.
 
-        With `awayFor`, it matters how long the program runs: the next call ends it.
+        With `awayFor`, it matters how long the program runs, so it runs until the next call.
         """
         machine = read_machine(await self._gateway.get(MACHINES, *key))
         if (away_for := machine.intent.away_for) is not None:

@@ -36,7 +36,7 @@ _SYSTEM: Final = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": 
 
 @attrs.frozen(kw_only=True)
 class Manifests:
-    """What a sandbox begins with.
+    """The objects that are applied to a new sandbox.
 
     Attributes:
         fleet: the machines and providers.
@@ -54,11 +54,11 @@ class Sandbox:
     """A cluster with running controllers.
 
     Attributes:
-        gateway: a client for those who look at the cluster.
+        gateway: an API client for all but the controllers, such as the live table.
         kubeconfig: the file for kubectl.
-        created: what the manifests lacked.
+        created: the objects that the sandbox has added, because the manifests need them but lack them.
         skipped: objects whose kind the server does not serve.
-        failed: ends with an exception if a controller does.
+        failed: a future that raises the exception of a controller that fails.
     """
 
     cluster: Cluster
@@ -76,8 +76,8 @@ async def sandbox(
     """Apply the manifests to a new cluster, and run the controllers during the block.
 
     Args:
-        clock: for the cluster and the controllers.
-        manifests: what to apply.
+        clock: the clock of the cluster and the controllers.
+        manifests: the objects to apply.
         kubeconfig: the file to write; None for a temporary one. It is deleted at the end.
         delays: how long hosts take to start and stop.
     """
@@ -117,7 +117,7 @@ async def _work(
     manifests: Manifests,
     delays: Delays,
 ) -> None:
-    """Run the stand-ins and the controllers of `5spot controller run` and `provider run` until cancelled."""
+    """Run the machine controller, the providers and the stand-ins of the sandbox, until cancelled."""
     # No resync: a virtual week would spend most of its time on a thousand of them.
     controllers: list[Controller] = [
         MachineController(

@@ -1,4 +1,4 @@
-"""The day of `5spot sandbox` without PATH: the package's examples, a reclaim, and a provider's outage."""
+"""The demo that `5spot sandbox` runs without PATH: the example manifests, a reclaim, a provider's outage."""
 
 import asyncio
 from collections.abc import Callable, Iterable

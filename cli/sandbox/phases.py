@@ -29,14 +29,17 @@ class PhaseChange:
 
 @attrs.define
 class Phases:
-    """The phases so far. `seen` has those of each machine, in order, with the instants of their starts."""
+    """Records the phase changes of all machines, and reports each one to a callback.
+
+    `seen` has the phases of each machine so far, in order, each with the instant at which it began.
+    """
 
     _now: Callable[[], datetime]
     _report: Callable[[PhaseChange], None]
     seen: dict[str, list[tuple[datetime, Phase]]] = attrs.field(factory=dict)
 
     def follow(self, store: ObjectStore) -> None:
-        """Record every future change in a store."""
+        """Subscribe to the store, and record each phase change of its machines from now on."""
         store.listen(self._changed)
 
     def hours_active(self, end: datetime) -> float:

@@ -47,7 +47,7 @@ class SandboxOptions:
         length: how much time passes; None for the default.
         speed: how much faster than real time the clock runs; None for the default.
         kubeconfig: the file to write; None for a temporary one.
-        script: what happens besides the schedules.
+        script: the scripted events, such as reclaims.
     """
 
     start: datetime
@@ -68,7 +68,7 @@ def run(options: SandboxOptions, manifests: Manifests) -> int:
 async def _shown(
     options: SandboxOptions, manifests: Manifests, clock: VirtualClock, selector: IdleSelector
 ) -> int:
-    """Show the live table until the user quits, or as long as wanted."""
+    """Run the sandbox with the live table, until the user quits or `options.length` has passed."""
     end = later(options.start, options.length) if options.length is not None else None
     async with sandbox(clock, manifests, options.kubeconfig, _DELAYS) as here:
         stop = _signalled()
@@ -89,7 +89,7 @@ async def _shown(
 async def _told(
     options: SandboxOptions, manifests: Manifests, clock: VirtualClock, selector: IdleSelector
 ) -> int:
-    """Run a day, or as long as wanted, and print what happens."""
+    """Run the sandbox for `options.length`, or a day, and print what happens. Return the exit status."""
     begun = time.monotonic()
     end = later(options.start, options.length or _DAY)
     expected = simulate(manifests.fleet, start=options.start, end=end, delays=_DELAYS, script=options.script)
@@ -137,7 +137,10 @@ def _signalled() -> asyncio.Event:
 async def _until(
     clock: VirtualClock, selector: IdleSelector, end: datetime | None, here: Sandbox, *work: Awaitable[object]
 ) -> None:
-    """Work until a part ends, or the clock reaches the end. Raise the error of a controller or a part."""
+    """Run the awaitables of `work` until one of them ends, or the clock reaches `end`; cancel the rest.
+
+    If one of them or a controller has failed, raise its error.
+    """
     tasks: list[asyncio.Future[Any]] = [
         asyncio.ensure_future(part) for part in (*work, *([clock.sleep_until(end)] if end else []))
     ]

@@ -29,14 +29,14 @@ _DOWN = b"\x1b[B"
 
 
 class Screen:
-    """Shows a sandbox, and does what the keys say.
+    """Shows the live table of a sandbox, and handles key presses.
 
     Args:
         here: the sandbox.
         clock: its clock.
         selector: advances the clock at some speed.
         quit_: called when the user quits.
-        timezones: of each machine of the manifests.
+        timezones: the time zone of each machine of the manifests, by `namespace/name`.
     """
 
     def __init__(
@@ -83,6 +83,7 @@ class Screen:
         self._view.told.append(f"{self._clock.now():%H:%M}  {text}")
 
     def _changed(self, change: Revision) -> None:
+        """If the changed object is an Event, show it below the table."""
         if change.resource == EVENTS and change.new is not None:
             regarding = change.new.get("regarding") or {}
             note = change.new.get("note") or ""
@@ -117,7 +118,7 @@ class Screen:
 
 @contextlib.contextmanager
 def _single_keys(pressed: Callable[[bytes], None]) -> Iterator[None]:
-    """Report each key at once, without the Enter key, during the block."""
+    """During the block, call `pressed` for each key press at once, without waiting for the Enter key."""
     keyboard = sys.stdin.fileno()
     loop = asyncio.get_running_loop()
     before = termios.tcgetattr(keyboard)
@@ -140,7 +141,7 @@ def _single_keys(pressed: Callable[[bytes], None]) -> Iterator[None]:
 
 @contextlib.contextmanager
 def _warnings(tell: Callable[[str], None]) -> Iterator[None]:
-    """Report log records during the block. On standard error, they would destroy the table."""
+    """During the block, pass logged warnings to `tell`. On standard error, they would destroy the table."""
 
     class Handler(logging.Handler):
         def emit(self, record: logging.LogRecord) -> None:

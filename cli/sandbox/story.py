@@ -35,7 +35,7 @@ class Story:
     """Prints changes of phases. Machines that change together for the same reason share a line.
 
     Attributes:
-        timezones: of each machine's provider.
+        timezones: the time zone of each machine's provider, by the machine's `namespace/name`.
     """
 
     timezones: Mapping[str, str]
@@ -50,7 +50,10 @@ class Story:
         self._news.set()
 
     async def run(self, clock: Clock) -> None:
-        """Print the changes of each instant once the clock has gone on, until cancelled."""
+        """Print the collected changes after the clock has advanced by a second, until cancelled.
+
+        Changes of the same instant are thus printed together.
+        """
         while True:
             await self._news.wait()
             self._news.clear()
@@ -58,11 +61,11 @@ class Story:
             self._print()
 
     def tell(self, at: datetime, text: str) -> None:
-        """Print something that the user or the world has done."""
+        """Print a line for an outside event, such as a scripted reclaim."""
         click.echo(f"* {format_instant(at.replace(microsecond=0))}  {text}")
 
     def end(self) -> None:
-        """Print the last changes, and how many have no line."""
+        """Print the remaining changes, and the number of those that the limit of lines has left out."""
         self._print()
         if self._left:
             click.echo(f"  and {counted(self._left, 'more change')}")

@@ -39,9 +39,9 @@ _COLOURS: Final = {
 _MINUTE: Final = timedelta(minutes=1)
 _TOLD: Final = 8
 _WIDE: Final = 110
-"""Columns from which the table has room for time zones."""
+"""The least width of a terminal, in columns, at which the table shows time zones."""
 _FRAME: Final = 8
-"""Lines around the machines and the Events."""
+"""The number of lines on the screen that show neither a machine nor an Event."""
 
 
 @attrs.frozen
@@ -62,12 +62,13 @@ class _Shortened:
 
 @attrs.define
 class View:
-    """What the screen shows.
+    """The state of the live table, and its rendering.
 
     Attributes:
-        timezones: by `namespace/name`, for machines whose provider publishes none, such as a composite.
+        timezones: the time zone of each machine, by `namespace/name`. It is used if the machine's provider
+            publishes none, as a composite does.
         selected: the position of the selected machine.
-        told: the last Events, and the answers to keys.
+        told: the lines below the table: the last Events, and the results of key presses.
         speed: how much faster than real time the clock runs; 0 while it is paused.
     """
 
@@ -163,7 +164,10 @@ class View:
 
 
 def _names(keys: Sequence[Key], room: int) -> dict[Key, str]:
-    """Return the names to show. Names differ at their ends, so a long one loses its beginning."""
+    """Return the name to show for each machine, in at most `room` characters.
+
+    A longer name loses its beginning, because names differ at their ends.
+    """
     several = len({namespace for namespace, _ in keys}) > 1
     whole = {key: "/".join(key) if several else key[1] for key in keys}
     return {key: name if len(name) <= room else f"…{name[1 - room :]}" for key, name in whole.items()}
@@ -176,6 +180,7 @@ def _provider_fault(item: Object) -> str:
 
 
 def _why(item: Object) -> Text:
+    """Return the cell WHY: the status message of a machine, after the fault of its provider, if any."""
     message = one_line(part(item, "status").get("message") or "")
     schedule = item["spec"]["schedule"]
     if message == answer(f"{schedule['kind']}/{schedule['name']}", active=False):

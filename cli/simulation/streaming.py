@@ -19,7 +19,10 @@ def entry_text(value: Any, output: str) -> str:
 
 
 def echo_with_machines(value: Mapping[str, Any], entries: Iterable[str], output: str) -> None:
-    """Print a value whose empty list `machines` is filled with these results of `entry_text`."""
+    """Print `value` as JSON or YAML, and stream `entries` into its list `machines`.
+
+    Each entry is a result of `entry_text`.
+    """
     entries = iter(entries)
     first = next(entries, "")
     frame = {**value, "machines": [_HOLE] if first else []}

@@ -45,7 +45,11 @@ def remarks_of(run: Run, display_tz: str | None) -> Iterator[str]:
 
 
 def _texts(run: Run, render: Callable[[MachineStory], str]) -> Iterator[str]:
-    """Yield the text of each machine. Render it once for each group, and put in the names."""
+    """Yield the text of each machine.
+
+    `render` runs only once for each group of equal machines, with placeholders that are then replaced by each
+    machine's names.
+    """
     for story, text in once_per_group(run.machines, run.groups, lambda it: render(it.representative)):
         # YAML has a placeholder in quotes, so names such as `007` and `no` stay text.
         yield story.with_names(text)
@@ -69,6 +73,7 @@ def _summary(run: Run, display_tz: str | None) -> list[str]:
 def _story_as_lines(
     story: MachineStory, end: datetime, timezone: str | None, display_tz: str | None
 ) -> list[str]:
+    """Return the heading and the table of one machine's phase changes and notices."""
     named = f"{story.provider[0]}/{story.provider[2]}" if story.provider else "no provider"
     where = f"({timezone})" if timezone is not None else "(not among the documents)"
     local = zone(display_tz or timezone or "UTC")

@@ -18,14 +18,16 @@ from fivespot.core.zones import zone
 
 _HEADINGS: Final = ("Day", "Machines", "Gained", "Lost", "When")
 _FEW: Final = 2
-"""The reasons of a direction, and the times of a day, on a terminal."""
+"""How many reasons of a section, and how many times of a day, the text output lists."""
 _LABELS: Final = 5
 _MANY: Final = 10
-"""The same in markdown. A comment on GitHub has at most 65,536 characters."""
+"""How many of them the markdown output lists. A comment on GitHub has at most 65,536 characters."""
 
 
 def as_text(found: Difference, *, warnings_first: bool = False) -> Iterator[Text]:
-    """Yield the lines. Their number depends on the days and the edited fields, not on the machines.
+    """Yield the report as lines of text.
+
+    The number of lines depends on the days and the edited fields, not on the number of machines.
 
     `warnings_first` is for a terminal. In a pipe, warnings come last, where scripts expect them.
     """
@@ -56,7 +58,10 @@ def as_text(found: Difference, *, warnings_first: bool = False) -> Iterator[Text
 
 
 def as_markdown(found: Difference) -> Iterator[str]:
-    """Yield the lines. Users' text is in code spans, where it is neither markup nor a mention."""
+    """Yield the report as lines of markdown.
+
+    Text from users is put in code spans, where it is neither markup nor a mention.
+    """
     for title, _, machines in _sections(found):
         yield f"### {title}"
         yield from (f"- {_code(names)}: {_code(why)}" for names, why in _by_reason(machines, _MANY))
@@ -77,7 +82,7 @@ def as_markdown(found: Difference) -> Iterator[str]:
 
 
 def as_json(found: Difference) -> dict[str, Any]:
-    """Return everything, with the names of all machines."""
+    """Return the whole report as a JSON value. Unlike the text, it names all machines."""
     return {
         "from": format_instant(found.start),
         "to": format_instant(found.end),
@@ -132,7 +137,7 @@ def _spans_as_json(spans: Sequence[Interval]) -> list[dict[str, str]]:
 
 
 def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, str]]:
-    """Yield at most `limit` lists of names, each with its reason."""
+    """Group the machines by their reason, and yield the names and the reason of at most `limit` groups."""
     groups = grouped(machines, lambda key: machines[key])
     found = sorted(groups.items(), key=lambda group: -len(group[1]))
     if len(found) > limit:
@@ -144,7 +149,10 @@ def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, s
 
 
 def _sections(found: Difference) -> Iterator[tuple[str, str, Mapping[str, str]]]:
-    """Yield each title above the hours, its style on a terminal, and its machines with their reasons."""
+    """Yield title, terminal style and machines of each section that comes before the table of hours.
+
+    The machines are a mapping from each name to its reason.
+    """
     for verb, machines, colour in (("leave", found.leaving, "red"), ("join", found.joining, "green")):
         if machines:
             yield f"{counted(len(machines), 'machine')} would {verb} right now", f"bold {colour}", machines
@@ -197,6 +205,7 @@ def _row(changed: ChangedDay, limit: int) -> tuple[str, ...]:
 
 
 def _remarks(found: Difference, limit: int, quoted: Quote) -> Iterator[str]:
+    """Yield the lines on added, removed and edited objects, on edited fields, and on changed labels."""
     for title, names in (
         ("Added", found.added),
         ("Removed", found.removed),

@@ -1,4 +1,4 @@
-"""The lines of `5spot diff` for edited fields and lost protections. Each cut is named."""
+"""The lines of `5spot diff` for edited fields and lost protections. They say where text is left out."""
 
 import json
 import re
@@ -14,13 +14,13 @@ from fivespot.core.tools.views.difference import Difference
 from fivespot.core.tools.views.edits import HIDDEN, Edit
 
 Quote = Callable[[str], str]
-"""Marks a user's text as text."""
+"""A function that quotes a user's text, so that it is not read as markup."""
 
 _LONGEST_VALUE: Final = 120
 _CONTEXT: Final = 20
-"""The characters before the first difference of two long values."""
+"""How many characters are shown before the first difference of two long values."""
 _ROOM: Final = 16_000
-"""The characters of each of the two lists. A comment on GitHub has at most 65,536."""
+"""The most characters in the list of edits, and in that of losses. A comment on GitHub has at most 65,536."""
 _INDEX: Final = re.compile(r"\[\d+\]")
 _JSON: Final = json.JSONEncoder(ensure_ascii=False)
 
@@ -40,7 +40,7 @@ def loss_lines(found: Difference, quoted: Quote) -> list[str]:
 
 
 def field_lines(found: Difference, quoted: Quote) -> list[str]:
-    """Return a line for each edit but the labels of machines, which the lines `Labels of` have."""
+    """Return a line for each edited field, except labels of machines: the lines `Labels of` report those."""
     rows = (
         _Row("Field of ", kind, name, it.field, _old_and_new(it))
         for (kind, name), edits in found.fields.items()
@@ -51,7 +51,11 @@ def field_lines(found: Difference, quoted: Quote) -> list[str]:
 
 
 def _fitted(rows: Iterable[_Row], limits: Sequence[int], quoted: Quote) -> list[str]:
-    """Return lines that fit `_ROOM`. Before a field is left out, each gets fewer lines, by `limits`."""
+    """Return the rows as lines of at most `_ROOM` characters in total.
+
+    Each of `limits` is tried in turn as the number of lines per field. Only if the last one does not fit
+    either are whole fields left out.
+    """
     alike = grouped(rows, lambda it: (it.kind, it.field, it.text)).values()
     fields = grouped(alike, lambda it: (it[0].kind, _INDEX.sub("[]", it[0].field)))
     for limit in limits:
@@ -69,6 +73,8 @@ def _fitted(rows: Iterable[_Row], limits: Sequence[int], quoted: Quote) -> list[
 
 
 def _of_field(field: str, groups: list[list[_Row]], limit: int, quoted: Quote) -> Iterator[str]:
+    """Yield a line for each of the `limit` most frequent edits of a field, and one line for the rest."""
+
     def line(rows: list[_Row], text: str) -> str:
         names = one_line(f"{rows[0].kind} {name_ranges({it.name for it in rows}, 6)}")
         # `one_line` would hide an edit of blanks.

@@ -26,7 +26,7 @@ from fivespot.core.zones import zone
 def as_lines(
     explained: Explanation, timezone: str, warnings: Sequence[str], last_window: str
 ) -> Iterator[str]:
-    """Yield the answer, the facts behind it, and the rules in their order."""
+    """Yield the lines of `5spot explain`: the result, the facts behind it, and the rules by precedence."""
     local = zone(timezone)
 
     def instant(at: datetime) -> str:
@@ -77,6 +77,7 @@ def as_lines(
 
 
 def _agent(explained: Explanation) -> Iterator[str]:
+    """Yield a line for each program and each field of `spec.reclaim` that the node agent acts on."""
     yield from (f'"{program.entry}" {program.reason}' for program in explained.programs)
     yield from events_of(explained.triggers)
     if explained.on_load is not None:
@@ -100,7 +101,10 @@ def _provider(explained: Explanation) -> str:
 
 
 def _last_answer(explained: Explanation) -> str:
-    """Return the last answer in status. It counts while the provider has none."""
+    """Describe the provider's last answer that the machine's status holds; empty if there is none.
+
+    The controller uses that answer while the provider gives none.
+    """
     if explained.held is None:
         return ""
     answer = "active" if explained.held else "inactive"
@@ -144,6 +148,7 @@ def _next(explained: Explanation, instant: str | None) -> str:
 
 
 def _release(explained: Explanation, instant: str | None) -> str:
+    """Return the ways in which the hold after a reclaim can end, such as by a time or a command."""
     namespace, _, name = explained.machine.partition("/")
     when = ", ".join(filter(None, ("at the next window" if explained.rejoin else None, instant)))
     ways = (explained.hold_ends, when, f"with: {release_command(namespace, name)}")

@@ -30,7 +30,7 @@ _MARKS: Final = dict(zip(WindowOutcome, "█▄·!?", strict=True))
 _ASCII_MARKS: Final = dict(zip(WindowOutcome, "#+.!?", strict=True))
 _SHOWN_USES: Final = USES[:-1]
 _ON_A_SCREEN: Final = 40
-"""Rows that a terminal gets, so that the worst hosts do not scroll out of sight."""
+"""The most rows that a table has on a terminal, so that the worst hosts do not scroll out of sight."""
 
 
 def hours(seconds: int) -> str:
@@ -39,12 +39,12 @@ def hours(seconds: int) -> str:
 
 
 def month_name(month: datetime) -> str:
-    """Return `March 2026`."""
+    """Return the name of a month, such as `March 2026`."""
     return f"{month:%B %Y}"
 
 
 def window_name(window: Period, timezone: str) -> str:
-    """Return `Mon 02 Mar 19:00 to Tue 03 Mar 07:00`."""
+    """Return the local start and end of a window, such as `Mon 02 Mar 19:00 to Tue 03 Mar 07:00`."""
     return f"{moment(window.start, timezone)} to {moment(window.end, timezone)}"
 
 
@@ -58,7 +58,7 @@ def last_window_line(history: MachineHistory, timezone: str) -> str:
 
 
 def fleet_table(report: HistoryReport) -> Iterator[str]:
-    """Yield the last windows of each machine, the worst first."""
+    """Yield the lines of a table with the last windows of each machine, the worst machine first."""
     marks = _MARKS if _has_unicode() else _ASCII_MARKS
     last = report.last_windows()
     if (sums := total(last)) is not None:
@@ -87,7 +87,7 @@ def _fleet_row(
 
 
 def windows_table(report: HistoryReport) -> Iterator[str]:
-    """Yield the windows and the months of one machine."""
+    """Yield the lines of a table with the recorded windows and months of the report's only machine."""
     (history,) = report.histories
     yield f"{history.machine}, in hours until {moment(report.at, report.timezone)} ({report.timezone})"
     yield ""
@@ -102,7 +102,7 @@ def windows_table(report: HistoryReport) -> Iterator[str]:
 
 
 def month_table(report: HistoryReport) -> Iterator[str]:
-    """Yield the month of each machine, or of each value of the label."""
+    """Yield the lines of a table with the month's hours of each machine, or of each value of the label."""
     yield _month_line(report)
     yield ""
     names = [report.label.upper(), "HOSTS"] if report.label else ["MACHINE"]
@@ -137,6 +137,7 @@ def _faults(period: Period | None) -> str:
 
 
 def _screenful(head: Iterable[str], rows: list[list[str]]) -> Iterator[str]:
+    """Yield the lines of a table. On a terminal, show only the first `_ON_A_SCREEN` rows."""
     shown = rows[:_ON_A_SCREEN] if sys.stdout.isatty() else rows
     yield from columns([[*head], *shown])
     if more := len(rows) - len(shown):
@@ -144,7 +145,10 @@ def _screenful(head: Iterable[str], rows: list[list[str]]) -> Iterator[str]:
 
 
 def _has_unicode() -> bool:
-    """Whether the output is a terminal that shows the blocks. A file may end up in a mail."""
+    """Whether standard output is a terminal that can show Unicode block characters.
+
+    A file gets ASCII, because it may end up in a mail.
+    """
     is_capable = (
         "utf" in locale.getpreferredencoding(do_setlocale=False).lower() and os.getenv("TERM") != "dumb"
     )
@@ -192,7 +196,7 @@ def as_json(report: HistoryReport) -> dict[str, Any]:
 
 
 def period_as_json(period: Period) -> dict[str, object]:
-    """Return one window or month for scripts."""
+    """Return one window or month as a JSON value."""
     return {
         "start": format_instant(period.start),
         "end": format_instant(period.end),

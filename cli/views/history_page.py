@@ -31,7 +31,7 @@ _OPEN_ROWS: Final = 50
 
 
 def page_of_history(report: HistoryReport) -> str:
-    """Return the page."""
+    """Return the report as one HTML page."""
     sums = report.month_total() or Period(start=report.month, end=report.month)
     hosts = worst_first(report.histories)
     return template_named("history.html").render(

@@ -18,7 +18,10 @@ _MOST_ROWS: Final = 8
 
 @attrs.frozen(kw_only=True)
 class Page:
-    """A picture of a run. `html` is the whole file, and `height` that of its frame in pixels."""
+    """An HTML page of a simulation, which a notebook displays in a frame.
+
+    `html` is the whole file, and `height` is the height of the frame in pixels.
+    """
 
     html: str = attrs.field(repr=lambda text: f"<{len(text):,} characters>")
     height: int
@@ -33,7 +36,7 @@ class Page:
 
 
 def page_of_run(run: Run, timezone: str | None) -> Page:
-    """Return the page of the machines that the run has."""
+    """Return the HTML page of a simulation. It shows only the machines that are in `run.machines`."""
     require("run", run, Run, "a Run, as `simulate` returns it")
     require("timezone", timezone, str | None, "the name of a time zone, such as Europe/London")
     kept = {story.key for story in run.machines}

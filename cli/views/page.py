@@ -18,7 +18,10 @@ from fivespot.core.zones import zone
 
 
 def page_of(overview: Overview, display_tz: str | None, scope: str = "") -> str:
-    """Return the page in `display_tz`, or the zone of most machines. `scope` names the part of a cluster."""
+    """Return the overview as an HTML page, with times in `display_tz` or else the zone of most machines.
+
+    `scope` says which part of a cluster the page shows, such as `namespace floor-2`.
+    """
     timezone = display_tz or main_zone(overview.groups)
     data = PageData(overview, timezone)
     capacity = overview.capacity()
@@ -85,10 +88,10 @@ def template_named(name: str) -> jinja2.Template:
 
 
 def template_file(name: str) -> str:
-    """Return the text of a file of that folder."""
+    """Return the text of a file in the folder `templates`."""
     return (files("fivespot.cli.views") / "templates" / name).read_text(encoding="utf-8")
 
 
 def _csp_hash(text: str) -> str:
-    """Return the source by which a Content-Security-Policy allows exactly this inline script or style."""
+    """Return the hash by which a Content-Security-Policy allows exactly this inline script or style."""
     return f"sha256-{base64.b64encode(hashlib.sha256(text.encode()).digest()).decode()}"

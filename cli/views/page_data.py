@@ -14,19 +14,22 @@ from fivespot.core.tools.views.timelines import ActivitySpan, Timeline
 
 
 def style_of(activity: Activity) -> str:
-    """Return the class in page.css."""
+    """Return the name of the activity's CSS class in page.css."""
     return activity.name.lower()
 
 
 UNANSWERED: Final = "unanswered"
 NAMES_OF_STYLES: Final = {style_of(each): each.value for each in Activity} | {UNANSWERED: "no answer"}
 _TICKS: Final = 8
-"""The labels of the axis that fit on a phone."""
+"""How many labels of the time axis fit on a phone."""
 _LONGEST_TEXT: Final = 400
 
 
 class PageData:
-    """Encodes an overview. A value of many groups is stored once in `shared`, and they have its index."""
+    """Encodes an overview as JSON for page.js.
+
+    A value that many groups have is stored once, in the list `shared`, and the groups refer to it by index.
+    """
 
     def __init__(self, overview: Overview, timezone: str) -> None:
         self._overview = overview
@@ -58,6 +61,7 @@ class PageData:
         }
 
     def _share(self, value: Hashable) -> int:
+        """Add the value to the list `shared` unless it is there, and return its index."""
         return self._shared.setdefault(value, len(self._shared))
 
     def _group(self, group: Timeline) -> dict[str, Any]:

@@ -84,7 +84,7 @@ def _next_changes(overview: Overview, timezone: str) -> Iterator[Text]:
 
 
 def as_json(overview: Overview) -> dict[str, Any]:
-    """Return the same facts for scripts, with the names of all machines of a change."""
+    """Return the facts of `as_text` as a JSON value. Each change has the names of all its machines."""
     # A fleet without `awayFor` keeps the keys of earlier releases.
     waits = overview.fleet.awaits_owners or Activity.WITH_OWNER in overview.totals
     activities = [each for each in Activity if waits or each is not Activity.WITH_OWNER]

@@ -1,4 +1,4 @@
-"""Where `5spot status` prints. With --watch, a terminal is drawn again, and a pipe gets each new status."""
+"""The output of `5spot status`. With --watch, it redraws a terminal, or appends each new status."""
 
 import contextlib
 from collections.abc import Iterator
@@ -29,7 +29,10 @@ class StatusScreen:
 
     @contextlib.contextmanager
     def refreshing(self) -> Iterator[None]:
-        """During the block, each text replaces the one before, if the terminal can. The last one stays."""
+        """During the block, make `show` redraw the screen instead of appending, if the terminal can.
+
+        After the block, the last status is printed again, so that it stays visible.
+        """
         if self._output == "text" and self._console.is_interactive:
             self._live = Live(
                 console=self._console,
@@ -46,7 +49,7 @@ class StatusScreen:
                 self._console.print(self._text, soft_wrap=True)
 
     def show(self, overview: Overview) -> None:
-        """Print an overview, unless only its time differs from the last one in a pipe."""
+        """Show an overview. When appending, skip one that differs from the last only in its time."""
         text = Text("\n").join(as_text(overview, self._display_tz, self._scope, self._console.width))
         self._text = folded_text(text, terminal_width(self._console.file))
         change = next(overview.next_changes(), None)

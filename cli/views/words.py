@@ -14,7 +14,7 @@ _SHORTEST_RANGE: Final = 3
 
 
 def day_name(day: date) -> str:
-    """Return `Mon 02 Mar`."""
+    """Format a day as in `Mon 02 Mar`."""
     return f"{day:%a %d %b}"
 
 
@@ -25,17 +25,23 @@ def moment(at: datetime, timezone: str, *, year: bool = False) -> str:
 
 
 def amount(hours: float) -> str:
-    """Return `6,480.0`. A few minutes get two decimals, so that they do not look like nothing."""
+    """Format a number of hours as in `6,480.0`.
+
+    A few minutes get two decimals, so that they are not shown as 0.0.
+    """
     return f"{hours:,.{2 if hours and not round(hours, 1) else 1}f}"
 
 
 def if_away(assumed: bool) -> str:
-    """Return the words that follow a forecast which assumes that the owners are away."""
+    """Return `, if the owners are away` to append to a forecast that assumes this; else ""."""
     return ", if the owners are away" if assumed else ""
 
 
 def name_ranges(names: Collection[str], limit: int = 3) -> str:
-    """Return at most `limit` names or ranges without a gap: `desk-01..06, desk-08, lab-1..3 and 9 more`."""
+    """List names briefly, with consecutive numbers as ranges: `desk-01..06, desk-08, lab-1..3 and 9 more`.
+
+    At most `limit` names or ranges are shown.
+    """
     runs: list[tuple[str, list[str]]] = []
     for stem, digits in sorted(map(_split, names), key=lambda each: (each[0], len(each[1]), each[1])):
         last = runs[-1][1][-1] if runs and runs[-1][0] == stem else ""
@@ -54,7 +60,7 @@ def name_ranges(names: Collection[str], limit: int = 3) -> str:
 
 
 def finding_as_json(finding: CheckResult) -> dict[str, object]:
-    """Return one finding for scripts."""
+    """Return one check result as a JSON value."""
     return {
         "level": finding.level.value,
         "subject": finding.subject,
@@ -70,25 +76,26 @@ def warn_unchecked(findings: Iterable[CheckResult]) -> None:
 
 
 def warn_of_outages(outages: Outages) -> None:
-    """Print a warning for each stopped process, and for each check that could not be made."""
+    """Print a warning for each stopped controller or provider, and each check that could not be made."""
     echo_remarks(warnings=map(one_line, outages.warnings))
     warn_unchecked((*outages.unchecked, *outages.unread_nodes))
 
 
 def outages_as_json(outages: Outages) -> dict[str, object]:
-    """Return the same for scripts. It adds no key if the Leases show a healthy cluster."""
+    """Return the warnings of `warn_of_outages` as JSON fields; none if the Leases show a healthy cluster."""
     unchecked = [finding_as_json(each) for each in (*outages.unchecked, *outages.unread_nodes)]
     found = {"warnings": outages.warnings, "unchecked": unchecked}
     return {key: values for key, values in found.items() if values}
 
 
 def _split(name: str) -> tuple[str, str]:
+    """Split a name into its stem and its trailing digits."""
     stem = name.rstrip("0123456789")
     return stem, name[len(stem) :]
 
 
 def mark_of(grade: CheckLevel) -> tuple[str, str]:
-    """Return the four letters before a finding, and their colour."""
+    """Return the four-character label of a check level, such as `FAIL`, and its style on a terminal."""
     match grade:
         case CheckLevel.OK:
             return "ok  ", ""

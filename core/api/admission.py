@@ -96,6 +96,7 @@ def _whole(kind: Kind) -> Schema:
 
 
 def _unreadable_schedule(kind: Kind, spec: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
+    """Return the problem if the schedule engine cannot compile the spec of a schedule; else nothing."""
     if kind.name not in SCHEDULE_KINDS:
         return ()
     try:

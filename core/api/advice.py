@@ -44,7 +44,7 @@ def for_unknown(name: str, schema: Schema, mapping: Mapping[str, Any]) -> str:
 
 
 def _form(schema: Schema) -> str:
-    """Return how a valid value is written; empty if its type says all."""
+    """Return the advice on how to write a valid value of this schema; empty if its type says all."""
     if schema.type is Type.ARRAY and schema.item is not None:
         entry = _form(schema.item)
         return f"write a list (- item){f'; as an entry, {entry}' if entry else ''}"

@@ -23,6 +23,7 @@ _GUARDED: Final = ("rbac.authorization.k8s.io", "authentication.k8s.io", "admiss
 
 
 def _groups(_of: object, field: "attrs.Attribute[Any]", value: tuple[str, ...]) -> None:
+    """Validate a list of API groups: refuse an empty list, a malformed group, and a forbidden one."""
     if not value:
         raise InvalidSpec(field.name, value, "name at least one group")
     for group in value:
@@ -49,7 +50,7 @@ class AllowedGroups:
 
     @property
     def every(self) -> tuple[str, ...]:
-        """Both lists, each group once."""
+        """The bootstrap and the infrastructure groups together, without duplicates."""
         return tuple(dict.fromkeys((*self.bootstrap, *self.infrastructure)))
 
 
@@ -72,6 +73,7 @@ def narrowed(machine: Schema, allowed: AllowedGroups) -> Schema:
 
 
 def _of(template: Schema, groups: tuple[str, ...], what: str) -> Schema:
+    """Return the schema of an embedded object whose `apiVersion` must be in one of `groups`."""
     choice = "|".join(group.replace(".", "[.]") for group in groups)
     bounds = Bounds(
         pattern=f"^({choice})/{VERSION_PATTERN}$",

@@ -102,6 +102,7 @@ def encode(model: Any, *, nulls: bool = False) -> dict[str, Any]:
 
 
 def _refusal(value: Any, model: Any, error: Exception) -> InvalidSpec:
+    """Turn an exception from decoding into an InvalidSpec that names the wrong field, if possible."""
     if isinstance(error, InvalidSpec) and error.field:
         return error
     # The error does not name the field, but the validator finds it.
@@ -151,11 +152,15 @@ def _texts(value: Any, _: Any = None) -> Mapping[str, str]:
 
 @functools.lru_cache(maxsize=1024)
 def _shared(items: tuple[tuple[str, str], ...]) -> Mapping[str, str]:
-    """Return one mapping for all objects with the same labels. A fleet has thousands of them."""
+    """Return the items as a cached mapping, so that all objects with the same labels share one.
+
+    A fleet has thousands of such objects.
+    """
     return dict(items)
 
 
 def _open(value: Any, _: Any = None) -> Mapping[str, Any]:
+    """Return the value if it is a mapping, whatever its content; else raise TypeError."""
     # Compare the class first: isinstance with an abstract class takes longer than the rest of a small object.
     if value.__class__ is not dict and not isinstance(value, Mapping):
         raise TypeError(f"{shown(value)} is not a mapping")
@@ -193,7 +198,7 @@ def _of_origin(*origins: Any) -> Callable[[Any], bool]:
 
 
 def _inner(hint: Any) -> Any:
-    """Return X of `X | None`, and of `tuple[X, ...]`."""
+    """Return the type X from the type hint `X | None` or `tuple[X, ...]`."""
     return get_args(hint)[0]
 
 
@@ -235,6 +240,7 @@ def _tuple_encoder(hint: Any) -> Callable[[Any], Any]:
 
 
 def _unless_default(field: "attrs.Attribute[Any]") -> Callable[[Any], Any]:
+    """Return a cattrs hook that encodes the field's default value as None."""
     return lambda value: None if value == field.default else _CONVERTER.unstructure(value)
 
 

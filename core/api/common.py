@@ -63,7 +63,7 @@ KEY_PREFIX_LENGTH: Final = Rule(
 
 
 MOST_CONDITIONS: Final = 64
-"""The API server refuses a status with more."""
+"""The API server refuses a status with more conditions than this."""
 
 
 @attrs.frozen(kw_only=True)
@@ -102,7 +102,7 @@ class OwnerReference:
 
 
 NO_TEXTS: Final[Mapping[str, str]] = {}
-"""The labels or annotations of most objects. It is shared: ten thousand machines have a hundred thousand."""
+"""The empty labels or annotations, shared to save memory: 10,000 machines have 100,000 such mappings."""
 
 
 @attrs.frozen(kw_only=True)
@@ -133,11 +133,11 @@ class Metadata:
 
 
 MESSAGE_LENGTH: Final = 4096
-"""Characters of a condition's message. The CRD allows more; above its limit, it refuses the whole status."""
+"""A condition's message is cut to this length. Above the CRD's higher limit, the whole status is refused."""
 
 
 def in_brief(message: str, limit: int = MESSAGE_LENGTH) -> str:
-    """Return the message, cut to `limit` characters, since it may contain long texts of other programs."""
+    """Return the message, cut to `limit` characters. It may quote long texts of other programs."""
     return message if len(message) <= limit else f"{message[: limit - 3]}..."
 
 

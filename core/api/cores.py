@@ -8,7 +8,7 @@ REMEDY: Final = "write a number of cores above 0, such as 500m or 1.5"
 
 
 def cores_in(text: str) -> float | None:
-    """Return the number; None if the text is none."""
+    """Return the number of cores that a text such as `500m` means; None if the text is malformed."""
     if not re.fullmatch(PATTERN, text):
         return None
     return int(text[:-1]) / 1000 if text.endswith("m") else float(text)

@@ -26,7 +26,11 @@ def json_schema(kind: Kind) -> dict[str, Any]:
 
 
 def _strict(schema: Schema, of_crd: Mapping[str, Any], *, optional: bool = False) -> dict[str, Any]:
-    """Return the CRD's schema without Kubernetes' extensions and the fields that it lists only to refuse."""
+    """Convert a node of the CRD's schema to a JSON Schema that refuses unknown fields.
+
+    Kubernetes' extensions are removed, and so are the fields that the CRD lists only to refuse them. With
+    `optional`, null is accepted.
+    """
     strict = {key: value for key, value in of_crd.items() if not key.startswith("x-kubernetes-")}
     if schema.type is Type.OBJECT:
         listed = strict["properties"]

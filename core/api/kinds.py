@@ -29,7 +29,7 @@ class Kind:
     """One kind: its names for the API server, and its attrs model.
 
     Attributes:
-        model: of the whole object; for a provider, of its spec.
+        model: the attrs class of the whole object; for a provider, the class of its spec.
         allowed: API groups of the objects that it may embed; None if it embeds none.
     """
 
@@ -71,6 +71,7 @@ _AGE: Final = PrinterColumn(name="Age", path=".metadata.creationTimestamp", type
 
 
 def _provider(name: str, plural: str, short: str, spec: type, *between: PrinterColumn) -> Kind:
+    """Return the Kind of a provider. `between` are its printer columns between Active and NextTransition."""
     return Kind(
         group=PROVIDER_GROUP,
         version=PROVIDER_VERSION,

@@ -454,12 +454,12 @@ class ScheduledMachineSpec:
 
     @property
     def triggers(self) -> tuple[Trigger, ...]:
-        """What requests the machine back beside `killIfCommands`."""
+        """The triggers that `spec.reclaim` turns on, such as `onUnlock`; not `killIfCommands`."""
         return tuple([it for it in TRIGGERS if getattr(self.reclaim, it.key)]) if self.reclaim else ()
 
     @property
     def trigger_annotations(self) -> dict[str, str | None]:
-        """The value of each trigger that has one, by its annotation; None if it is off."""
+        """The value of each trigger with a value, such as `onLoad`, by its annotation; None if unset."""
         return {it.annotation: getattr(self.reclaim, it.key, None) for it in TRIGGERS if it.annotation}
 
     @property
@@ -469,5 +469,5 @@ class ScheduledMachineSpec:
 
     @property
     def accepts_reclaims(self) -> bool:
-        """Whether a reclaim request takes the machine out: that of its agent, or that of a person."""
+        """Whether the controller acts on a reclaim request, from the node agent or from a person."""
         return self.has_agent or self.reclaim is not None

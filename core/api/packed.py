@@ -30,7 +30,7 @@ class _Packed(Mapping[str, Any]):
 
 
 def packed(spec: ScheduledMachineSpec) -> ScheduledMachineSpec:
-    """Return a spec with the same content, for a cache."""
+    """Return the spec with its large embedded specs compressed, to save memory in a cache."""
     return attrs.evolve(
         spec, bootstrap_spec=_pack(spec.bootstrap_spec), infrastructure_spec=_pack(spec.infrastructure_spec)
     )

@@ -21,6 +21,7 @@ def pruned(schema: Schema, value: Any) -> Any:
 
 
 def _pruned(schema: Schema, value: Any, *, unknown: bool) -> Any:
+    """Return a copy of `value` without null fields. Unknown fields are kept only if `unknown` is true."""
     if schema.type is Type.OBJECT and isinstance(value, (dict, Mapping)):
         known = schema.properties
         return {

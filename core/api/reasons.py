@@ -11,7 +11,7 @@ import attrs
 
 
 class ReasonSeverity(IntEnum):
-    """How much a reason needs a person. Each severity also has the effects of those before it."""
+    """How urgently a reason needs a person. Each severity also has the effects of the lower ones."""
 
     ROUTINE = 0
     WARNING = 1
@@ -24,12 +24,12 @@ class ReasonSeverity(IntEnum):
 
 @attrs.frozen
 class Reason:
-    """A row of the table. `event` and `on` are the intended exceptions from its severity.
+    """The severity, meaning and remedy of one reason. `event` and `on` are exceptions from the severity.
 
     Attributes:
         remedy: what to do. `{machine}` is replaced by `sm/NAME -n NAMESPACE`.
         event: the type of its Events, if the severity suggests the other one.
-        on: by type of condition, a lower severity that the reason has there.
+        on: a lower severity that the reason has on some conditions, by the type of the condition.
     """
 
     severity: ReasonSeverity
@@ -46,27 +46,30 @@ _UNKNOWN: Final = Reason(ReasonSeverity.WARNING, "a reason of another release", 
 
 
 def row_of(reason: str) -> Reason:
-    """Return the row of a machine's reason. A reason that this release does not know is never routine."""
+    """Return the severity, meaning and remedy of a machine's reason. An unknown reason is a warning."""
     return REASONS.get(reason, _UNKNOWN)
 
 
 def event_type(reason: str) -> str:
-    """Return Normal or Warning."""
+    """Return the type of the Events that have this reason: Normal or Warning."""
     row = row_of(reason)
     return row.event or ("Normal" if row.severity is ReasonSeverity.ROUTINE else "Warning")
 
 
 def _type(name: str, meaning: str) -> str:
+    """Register a condition type in `CONDITION_TYPES`, and return its name."""
     CONDITION_TYPES[name] = meaning
     return name
 
 
 def _provider(name: str, meaning: str) -> str:
+    """Register a reason of a provider's Ready condition in `PROVIDER_REASONS`, and return its name."""
     PROVIDER_REASONS[name] = meaning
     return name
 
 
 def _reason(name: str, *row: Any, **exceptions: Any) -> str:
+    """Register a machine's reason in `REASONS`, and return its name."""
     REASONS[name] = Reason(*row, **exceptions)
     return name
 

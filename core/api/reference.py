@@ -57,6 +57,7 @@ _STEPS: Final = {
 
 
 def _of_node(key: Key[object]) -> str:
+    """Describe a label, annotation or taint of a Node: its meaning, who writes it, and when it is removed."""
     steps = ", or ".join(text for step, text in _STEPS.items() if step in key.removed_by)
     removal = f", and removed when {steps}" if steps else ""
     return f"{key.place.value} on a Node: {key.meaning}. Written by {key.writer.value}{removal}"
@@ -114,7 +115,7 @@ _RESERVED: Final = (
 
 
 def api_reference() -> str:
-    """Return the whole page."""
+    """Return the API reference, as one page of Markdown."""
     parts = ["# API reference", _INTRODUCTION.rstrip(), _kinds()]
     seen: _Seen = {}
     parts.extend(_kind(kind, seen) for kind in KINDS)
@@ -192,7 +193,11 @@ def _status(rows: Iterable[_Row]) -> str:
 def _described(
     root: str, schema: Schema, section: str, seen: _Seen, above: Schema | None = None
 ) -> Iterator[_Row]:
-    """Yield the rows of the fields below `root`. Fields and long rules in `seen` become references."""
+    """Yield a table row for each field below `root`.
+
+    Nested fields and long rules that the page has shown before, according to `seen`, become references to
+    that place.
+    """
 
     def earlier(key: object, path: str) -> str:
         there, first = seen.setdefault(key, (section, path))
@@ -215,7 +220,10 @@ def _described(
 
 
 def _rows(root: str, schema: Schema, above: Schema | None) -> dict[str, tuple[str, str, str, str]]:
-    """Return type, default, rule and description by path. `above` may have further rules."""
+    """Return type, default, rule and description of each field below `root`, by its path.
+
+    `above` is the parent's schema, which may have more rules for these fields.
+    """
     outer = [(rule.field, rule) for rule in (above.bounds.rules if above else ())]
     outer += [
         (f"{path}.{rule.field}", rule) for path, node in walk(schema, root) for rule in node.bounds.rules
@@ -242,6 +250,7 @@ def _required(path: str, schema: Schema) -> Iterator[str]:
 
 
 def _stated(rule: Rule | Bounds) -> str:
+    """Return the text of a rule for the API reference."""
     return rule.states or rule.remedy.removeprefix("write ")
 
 

@@ -46,7 +46,7 @@ IN_TAINTS: Final = (
 
 
 def _any_of(keys: Iterable[str]) -> re.Pattern[str]:
-    """Return a pattern for these keys, in which `*` is any text. It means the same in RE2."""
+    """Return a regex that matches any of these keys, where `*` is a wildcard. It means the same in RE2."""
     return re.compile(f"^({'|'.join(keys).replace('.', '[.]').replace('*', '.*')})$")
 
 

@@ -36,7 +36,10 @@ def _unchanged_while_machine(field: str, defaults: Mapping[str, Any] | None = No
 
 
 def _unchanged_with_node(field: str, defaults: Mapping[str, Any] | None = None) -> Rule:
-    """Return the rule that `field` of spec never changes for `spec.node`: the old Node would stay open."""
+    """Return the rule that `field` of the spec cannot change if the machine has `spec.node`.
+
+    After such a change, the old Node would stay open.
+    """
     return Rule(
         cel=f"!(has(self.spec.node) || has(oldSelf.spec.node)) || {_same_cel(field)}",
         holds=lambda new, old: (
@@ -51,6 +54,7 @@ def _unchanged_with_node(field: str, defaults: Mapping[str, Any] | None = None) 
 
 
 def _same_cel(field: str) -> str:
+    """Return a CEL expression that is true if an update leaves `field` of the spec unchanged."""
     return (
         f"(has(self.spec.{field}) == has(oldSelf.spec.{field}) && "
         f"(!has(self.spec.{field}) || self.spec.{field} == oldSelf.spec.{field}))"

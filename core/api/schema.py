@@ -37,7 +37,7 @@ class Rule:
         cel: the rule as CEL over `self` (and `oldSelf`), evaluated by the API server.
         holds: the same rule over the decoded JSON value (and the old value, for a transition rule).
         remedy: what to do if the value breaks the rule; also the server's message.
-        states: the rule for the API reference, if it is not the remedy without "write".
+        states: the text of the rule in the API reference; by default, the remedy without "write".
         field: path below the value that the message should name, empty for the value itself.
         transition: whether the rule compares with the stored object. Files are not checked against these.
         requires: whether the rule demands `field`. Its absence is reported like that of a required field.
@@ -56,7 +56,7 @@ class Rule:
 class Bounds:
     """The limits of a value beyond its type. Patterns are anchored, and mean the same in RE2 and in Python.
 
-    `states`: see `Rule`.
+    `remedy` and `states` are the texts for error messages and for the API reference, as in `Rule`.
     """
 
     pattern: str | None = None

@@ -92,6 +92,7 @@ def _refused_by(rule: Rule, value: Any, path: str) -> InvalidSpec:
 
 
 def _repeated(bounds: Bounds, value: Any, path: str) -> Iterator[InvalidSpec]:
+    """Yield a problem for each entry of a list that has the same `map_keys` as an earlier entry."""
     seen = set()
     for index, item in enumerate(value if bounds.map_keys else ()):
         key = tuple(item.get(name) for name in bounds.map_keys) if isinstance(item, Mapping) else ()

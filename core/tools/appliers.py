@@ -1,8 +1,9 @@
-"""Whether a tool that applies manifests, such as Flux, will undo a command's change of a machine (ADR/0026).
+"""Find out whether a tool that applies manifests, such as Flux, will undo a command's change (ADR/0026).
 
-A machine is the stored object here, with its `managedFields`. We cannot read its manifest, but each apply
-leaves evidence of it. Owning a field by an update is none: the creator of an object also owns its defaults.
-A HelmRelease of Flux corrects drift also without an apply, so its update means that it may undo a change.
+In this module, `machine` is the stored object, with its `managedFields`. We cannot read its manifest, but
+each apply leaves evidence of it. That a manager owns a field by an Update is no evidence: the creator of an
+object also owns its defaults. A HelmRelease of Flux is the exception: it corrects drift also without an
+apply, so its Update means that it may undo a change.
 """
 
 import json
@@ -74,7 +75,11 @@ def undone_by(machine: Mapping[str, Any], change: FieldChange) -> dict[str, obje
 
 
 def undo_warning(machine: Mapping[str, Any], change: FieldChange, meanwhile: str = "") -> str:
-    """Return who will undo the change and what would last, without the sentence's subject; else empty."""
+    """Return a warning if a tool may undo the change, with advice on making it last; else "".
+
+    The text has no subject: the caller puts the machine before it. `meanwhile` is a further sentence of
+    advice.
+    """
     if not (tools := undone_by(machine, change)):
         if _may_be_drift(machine, change):
             return (
@@ -97,9 +102,10 @@ def undo_warning(machine: Mapping[str, Any], change: FieldChange, meanwhile: str
 
 
 def evidence_annotation(machine: Mapping[str, Any], change: FieldChange) -> dict[str, str | None]:
-    """Return the annotation with the applied values that the change replaces; empty if it is up to date.
+    """Return the annotation that records the applied values which the change replaces.
 
-    The change takes the field from their managers, so the next command could not warn without the record.
+    The result is empty if the annotation is up to date. The change takes the field from its field managers,
+    so without this record the next command could not warn.
     """
     before = _records(machine)
     differs = value_at(machine, *change.path) != change.value
@@ -114,7 +120,11 @@ def applied_by_flux(machine: Mapping[str, Any]) -> bool:
 
 
 def needs_ownership(machine: Mapping[str, Any], change: FieldChange) -> bool:
-    """Whether the field has the value already, but Flux would remove it. A patch would not make it ours."""
+    """Whether we have to take ownership of a field that has the wanted value already.
+
+    That is so if only managers whose fields Flux removes own it. A patch with the same value would not make
+    it ours.
+    """
     owners = [text_of(it, "manager") for it in edits(part(machine, "metadata")) if _owns(it, change)]
     return (
         applied_by_flux(machine)
@@ -125,13 +135,16 @@ def needs_ownership(machine: Mapping[str, Any], change: FieldChange) -> bool:
 
 
 def _may_be_drift(machine: Mapping[str, Any], change: FieldChange) -> bool:
-    """Whether a HelmRelease has written another value. That may have been only the default of the field."""
+    """Whether a HelmRelease has written another value to the field, and so may undo the change as drift.
+
+    That value may have been only the default of the field.
+    """
     written = _applied(machine, change).get(_HELM_RELEASE)
     return written is not None and written["value"] != change.value
 
 
 def _hides_manifest(machine: Mapping[str, Any], change: FieldChange) -> bool:
-    """Whether an edit by hand has taken the field, so that nothing shows if an applied manifest has it."""
+    """Whether a kubectl edit owns the field, so that `managedFields` do not show if a manifest has it."""
     edited = any(
         _owns(entry, change) and entry.get("manager") in ("kubectl-patch", "kubectl-edit", "kubectl-annotate")
         for entry in edits(part(machine, "metadata"))
@@ -140,11 +153,12 @@ def _hides_manifest(machine: Mapping[str, Any], change: FieldChange) -> bool:
 
 
 def _owns(entry: Mapping[str, Any], change: FieldChange) -> bool:
+    """Whether this entry of `managedFields` owns the field of the change."""
     return value_at(entry, "fieldsV1", *(f"f:{key}" for key in change.path)) is not None
 
 
 def _appliers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
-    """Return the entry of each manager that uses server-side apply, except ours."""
+    """Return the `managedFields` entry of each field manager that uses server-side apply, except ours."""
     return {
         text_of(entry, "manager"): entry
         for entry in edits(part(machine, "metadata"))
@@ -153,7 +167,7 @@ def _appliers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
 
 
 def _writers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
-    """Return the entries of the appliers, and that of a HelmRelease that writes by updates."""
+    """Return the entries of `_appliers`, and that of Flux's helm-controller even if it writes by Update."""
     entries = {text_of(it, "manager"): it for it in edits(part(machine, "metadata"))}
     return {name: it for name, it in entries.items() if name == _HELM_RELEASE} | _appliers(machine)
 
@@ -168,7 +182,7 @@ def _applied(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mappi
 
 
 def _recorded(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapping[str, Any]]:
-    """Return the records of the field whose managers have not applied since."""
+    """Return the recorded values of the field, for the field managers that have not applied since then."""
     records = part(_records(machine), change.field)
     return {
         manager: record
@@ -178,6 +192,7 @@ def _recorded(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapp
 
 
 def _records(machine: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return the JSON of the annotation `REPLACED_VALUES`; empty if it is missing or malformed."""
     try:
         found = json.loads(value_at(machine, "metadata", "annotations", REPLACED_VALUES))
     except (TypeError, ValueError, RecursionError):

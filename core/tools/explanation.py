@@ -59,7 +59,7 @@ class Explanation:
         at: the instant.
         provider: `kind/name` that the spec refers to; empty if the reference is missing or cannot be used.
         verdict: what that provider says.
-        since: when the provider began to say so, None if unknown.
+        since: when the provider began to give this answer; None if unknown.
         computed: True if the answer was computed for `at`, False if it is the provider's stored status.
         timezone: the provider's zone, UTC where it has none.
         steps: every step of the precedence, strongest first; the first one that decides sets the target.
@@ -73,9 +73,9 @@ class Explanation:
         programs: how the node agent matches each entry of `killIfCommands`.
         triggers: what else makes the agent request the machine back.
         on_unlock, on_load, away_for, keep_awake, wake_up: the fields of `spec.reclaim`.
-        hold_ends: when the owner's side ends the hold, in words; empty if it does not.
+        hold_ends: what the owner does or sets that ends the hold, in words; empty if nothing.
         notice: the announced end; None without `spec.notice`, or if the machine is not wanted.
-        rejoin: `spec.reclaim.rejoin`.
+        rejoin: the value of `spec.reclaim.rejoin`.
         rejoins_at: when the window opens that ends the hold; None if none does, or if it is unknown.
         tree: the provider and its members, down to the cause of the answer. Only `explain` sets it.
         node: `spec.node.name`; empty for a machine of Cluster API.
@@ -116,12 +116,15 @@ class Explanation:
 
     @property
     def until(self) -> datetime | None:
-        """When the machine changes by itself at the earliest; None if a person or provider has to act."""
+        """The earliest time at which the target changes by itself; None if a person or provider must act."""
         return not_before(self.kept_until, self.decides_until)
 
     @property
     def decides_until(self) -> datetime | None:
-        """The same for the deciding step alone."""
+        """When the step that decides now stops deciding, or changes its result; None if that is unknown.
+
+        Unlike `until`, this ignores `kept_until`.
+        """
         match self.target.decider:
             case Decider.PROVIDER:
                 return self.next_transition
@@ -138,7 +141,10 @@ class Explanation:
 
     @property
     def agent_report(self) -> str:
-        """What the stored status says against the agent on which `awayFor` or `keepAwake` depends."""
+        """The message of the condition AgentReady, if it is not True and `awayFor` or `keepAwake` is set.
+
+        Both fields depend on the node agent. In all other cases, this is empty.
+        """
         found = condition(self.stored.conditions, reasons.AGENT_READY)
         matters = self.away_for is not None or self.keep_awake
         return found.message if matters and found is not None and found.status != "True" else ""
@@ -149,14 +155,14 @@ class Answer:
     """What one provider says at one instant.
 
     Attributes:
-        kind: of the provider.
-        namespace: of the provider.
-        name: of the provider.
+        kind: the kind of the provider.
+        namespace: the namespace of the provider.
+        name: the name of the provider.
         at: the instant.
         verdict: the answer as a machine reads it.
         decided_by: the reason of its `Ready`, such as `WindowOpen`, if the answer was computed for `at`;
             `Status` if it is the provider's stored status.
-        since: when the provider began to say so, None if unknown.
+        since: when the provider began to give this answer; None if unknown.
         timezone: the provider's zone, UTC if it has none.
         machines: how many machines refer to it.
         why: the message of its `Ready`; empty if the answer was not computed.
@@ -224,7 +230,10 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
 
 
 def _adopted(obs: Observation) -> Observation:
-    """Return the observation with our finalizer, since the pass that only adds it has nothing to explain."""
+    """Return the observation with our finalizer added to the machine.
+
+    Without it, the decision would only add the finalizer, and there would be nothing to explain.
+    """
     meta = obs.machine.metadata
     if FINALIZER in meta.finalizers or meta.deleting:
         return obs
@@ -233,7 +242,10 @@ def _adopted(obs: Observation) -> Observation:
 
 
 def _waiting(decision: Decision) -> str:
-    """Return what the controller does next. The actions that begin a loan set no message."""
+    """Return what the controller does next, as a message.
+
+    The actions that begin a loan set no status message, so they are described here.
+    """
     actions = actions_in(decision.groups)
     for action in actions:
         if isinstance(action, ChangeNode) and action.step is NodeStep.LEND:
@@ -247,8 +259,8 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
 
     Args:
         fleet: machines and providers.
-        machine: NAME or NAMESPACE/NAME.
-        at: aware instant.
+        machine: the machine to explain, as NAME or NAMESPACE/NAME.
+        at: the instant, with a time zone.
         stored: use the stored status of providers that have one, and the stored message of the machine.
             Otherwise compute the answers for `at`.
 
@@ -273,7 +285,9 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
 
 
 def verdicts(fleet: Fleet, at: datetime, *, stored: bool = False) -> tuple[Explanation, ...]:
-    """Explain a fleet's machines at one instant, by namespace and name: a dry run. `stored`: see `explain`.
+    """Explain each machine of a fleet at one instant, sorted by namespace and name.
+
+    Nothing is changed: this is a dry run. `stored` is as for `explain`.
 
     Raises:
         TypeError: `at` is naive.
@@ -317,11 +331,18 @@ def _answer(world: World, key: ProviderKey, at: datetime) -> Answer:
 
 
 def _begun(verdict: Verdict, since: datetime | None) -> Verdict:
-    """Return the verdict with its real start. A computed status has the instant of the question there."""
+    """Return the verdict with `since` as the time of its last transition.
+
+    A computed status has only the instant for which it was computed there, not the real start.
+    """
     return attrs.evolve(verdict, last_transition=since) if verdict.resolved else verdict
 
 
 def _world(fleet: Fleet, at: datetime, *, stored: bool) -> World:
+    """Return a simulation of the fleet at `at`, with the providers' answers computed for that instant.
+
+    With `stored`, a provider that has a status keeps it.
+    """
     require_flag("stored", stored)
     world = World.of(fleet, at)
     for key in world.providers.members_first():
@@ -331,7 +352,10 @@ def _world(fleet: Fleet, at: datetime, *, stored: bool) -> World:
 
 
 def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation:
-    """Explain one machine, with the zone and the start of its provider's answer."""
+    """Explain the machine `key` of a simulation, with its provider's time zone and the start of its answer.
+
+    `killer` names another machine of the same host whose kill switch is on; else it is empty.
+    """
     place = world.places[key]
     rejoins_at = _advance_hold(world, key, stored=stored)
     place.fake.node = with_answer(place.fake.machine, place.fake.node, world.now)
@@ -353,7 +377,11 @@ def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation
 
 
 def _without_node(found: Explanation) -> Explanation:
-    """Replace what follows from the simulated agent. Only the status knows what the real one has said."""
+    """Correct the texts of an explanation that depend on whether the owner is away.
+
+    The Node is not read, so its agent is simulated. Only the stored status shows what the real agent has
+    reported.
+    """
     said = condition(found.stored.conditions, reasons.SCHEDULED)
     if (
         found.target.decider is Decider.OWNER
@@ -372,7 +400,10 @@ def _without_node(found: Explanation) -> Explanation:
 
 
 def _advance_hold(world: World, key: str, *, stored: bool) -> datetime | None:
-    """Return when a window ends the machine's hold. Release the hold if the computed answers say it has."""
+    """For `rejoin: NextWindow`, return when the window opens that ends the machine's hold; else None.
+
+    If that window has opened already by the computed answers, release the hold in `world`, and return None.
+    """
     place = world.places[key]
     machine = place.fake.machine
     provider = place.provider

@@ -53,14 +53,17 @@ class Origin:
     line_of: Callable[[str], int] = attrs.field(default=_no_line, eq=False, repr=False)
 
     def problem(self, label: str, error: InvalidSpec) -> "Problem":
-        """Return the error of the object `label`, with its file and line."""
+        """Return `error` as a Problem of the object `label`, with the file and the line of its field."""
         line = self.line_of(error.field)
         return Problem(
             file=self.file, line=line, object=label, field=error.field, value=error.value, remedy=error.remedy
         )
 
     def document(self, value: object, place: str) -> "Document | Problem":
-        """Return the value at a place from `unlisted` as a document, or why it is none."""
+        """Return a value that `unlisted` has yielded as a Document, or a Problem if it is no mapping.
+
+        `place` is the value's path in its List, such as `items[0]`; it is used to find lines.
+        """
         if not isinstance(value, Mapping):
             remedy = "an object is a mapping with apiVersion, kind and metadata"
             return self.problem("", InvalidSpec(place, value, remedy))
@@ -103,7 +106,7 @@ class Problem:
 
     Attributes:
         file: path as given or found; empty for documents that came from no file.
-        line: from 1; 0 if unknown.
+        line: the line number, from 1; 0 if unknown.
         object: kind, namespace and name, as far as the document has them.
         field: path of the field, such as `spec.windows[0].start`; empty for the whole document.
         value: the refused value, None if it is missing.
@@ -128,7 +131,10 @@ class Problem:
 
 @attrs.frozen(kw_only=True)
 class Provider:
-    """A provider object of any kind in the provider group. An edit of `body` changes its fleet: copy it."""
+    """A provider object of any kind in the provider group.
+
+    Copy `body` before you edit it: an edit would also change the fleet that has this provider.
+    """
 
     kind: str
     api_version: str
@@ -152,10 +158,12 @@ class Provider:
 class Machine:
     """A ScheduledMachine and where it was read.
 
-    `cluster` is its Cluster as the documents have it, else as its status reports it; None if neither does.
-    `machine_paused` says that its Machine has the annotation for a pause; None if that is unknown. It has the
-    effect of a paused Cluster, so `cluster` is paused then, too. `idle_switches` are those of
-    `killSwitch` and `enabled` that the manifest sets to their default.
+    Attributes:
+        cluster: the machine's Cluster as the documents have it, else as its status reports it; None if
+            neither does.
+        machine_paused: whether its Machine has the pause annotation; None if that is unknown. The
+            annotation has the effect of a paused Cluster, so `cluster` is then paused, too.
+        idle_switches: which of `killSwitch` and `enabled` the manifest explicitly sets to their default.
     """
 
     view: MachineView
@@ -183,7 +191,10 @@ class Machine:
         return PAUSED in self.view.metadata.annotations
 
     def with_pauses(self, pauses: Pauses) -> "Machine":
-        """Return the machine with its Cluster and Machine. For one that was not read, the status counts."""
+        """Return the machine with the state of its Cluster and its Machine, as `pauses` has them.
+
+        For a Cluster or Machine that was not read, the machine's status is used.
+        """
         require("pauses", pauses, Pauses, "a Pauses")
         namespace = self.view.metadata.namespace
         lent = self.view.status.machine_ref
@@ -233,7 +244,10 @@ class Machine:
 
     @property
     def host_key(self) -> tuple[str, str]:
-        """Namespace and host. All namespaces share the Nodes of the controller's own cluster."""
+        """The namespace and the host, by which machines with the same host are recognised.
+
+        The namespace is empty for a Node of the controller's own cluster, since all namespaces share those.
+        """
         return "" if self.view.intent.in_own_cluster else self.view.metadata.namespace, self.view.host
 
     @property
@@ -289,7 +303,7 @@ class Fleet:
         )
 
     def with_pauses(self, pauses: Pauses) -> "Fleet":
-        """Return the fleet with the Clusters and Machines that were read for it."""
+        """Return the fleet with the pause state of each machine's Cluster and Machine taken from `pauses`."""
         require("pauses", pauses, Pauses, "a Pauses")
         return attrs.evolve(self, machines=tuple(each.with_pauses(pauses) for each in self.machines))
 
@@ -317,13 +331,13 @@ class Fleet:
         return any(each.view.intent.away_for is not None for each in self.machines)
 
     def sharing_host(self, machine: Machine) -> tuple[Machine, ...]:
-        """Return a machine of this fleet, and the others that name its host."""
+        """Return all machines of the fleet that have the same host as `machine`, including `machine`."""
         require("machine", machine, Machine, "a Machine")
         host = machine.host_key
         return tuple(m for m in self.machines if m.host_key == host) if machine.view.host else (machine,)
 
     def suggest_names(self, name: str) -> str:
-        """Return the remedy for a name that no machine has."""
+        """Return the advice for an unknown machine name: the closest known name, or a list of known names."""
         require("name", name, str, _A_NAME)
         known = sorted({machine.key for machine in self.machines})
         near = difflib.get_close_matches(name, [*known, *(key.partition("/")[2] for key in known)], n=1)
@@ -348,6 +362,8 @@ def _defines_ours(body: Mapping[str, Any], kind: str) -> bool:
 
 @attrs.define(kw_only=True)
 class _Reader:
+    """Validates documents one by one, and collects them as machines, providers, problems or skipped kinds."""
+
     problems: list[Problem]
     allowed: AllowedGroups
     machines: list[Machine] = attrs.field(factory=list)
@@ -431,7 +447,7 @@ class _Reader:
 
 
 def problems_of_stranger(body: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
-    """Return the problems of a third party's provider. Only its metadata can be checked."""
+    """Return the problems of a provider object of a third-party kind. Only its metadata can be checked."""
     schema = schema_of(ManifestMetadata)
     return problems_of(schema, without_nulls(schema, body.get("metadata") or {}), "metadata")
 

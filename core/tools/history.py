@@ -21,7 +21,7 @@ from fivespot.core.values import short_repr
 
 Cell: TypeAlias = str | float | datetime
 USES: Final = ("offered", "lent", "joining", "owner", "administrator", "fault", "unknown", "unwatched")
-"""The sums of a period. `offered` is that of the next six."""
+"""The names of a period's durations. `offered` is the sum of the six that follow it."""
 _RECENT: Final = timedelta(days=7)
 _JUST_NOW: Final = timedelta(minutes=1)
 
@@ -32,9 +32,10 @@ class MachineHistory:
 
     Attributes:
         machine: `namespace/name`.
-        windows: at most seven, the oldest first. One with `unwatched` seconds is a gap.
+        windows: the last windows, at most seven, the oldest first. One with `unwatched` seconds is a gap in
+            the record.
         months: the last month and the present one in UTC, as far as they have any time.
-        is_open: whether the last window goes on.
+        is_open: whether the last window has not ended yet.
     """
 
     machine: str
@@ -67,9 +68,10 @@ def histories(
     """Return the history of each machine, by namespace and name. Without a record, it is empty.
 
     Args:
-        fleet: from a cluster, or from an export with statuses.
+        fleet: the machines, read from a cluster or from an export with statuses.
         at: when the objects were read. The default is the last write that any of their records shows.
-        led_until: if no controller leads at `at`, the end of the last one. The time since then is unknown.
+        led_until: if there is no leader at `at`, when the last leader stopped. The time since then counts as
+            unknown.
     """
     require("fleet", fleet, Fleet, "a Fleet")
     views = sorted((each.view for each in fleet.machines), key=lambda each: natural_order(each.metadata.key))
@@ -79,7 +81,10 @@ def histories(
 
 
 def last_write(fleet: Fleet) -> datetime | None:
-    """Return the newest instant in any record; None without one. An export is at least so new."""
+    """Return the time of the newest write to any machine's record; None if there is no record.
+
+    An export of the fleet is at least that recent.
+    """
     records = (each.view.status.record for each in fleet.machines)
     return max((each.counted_until for each in records if each is not None and is_sound(each)), default=None)
 
@@ -125,13 +130,16 @@ def is_lost(period: Period) -> bool:
 
 
 def lost_in_a_row(history: MachineHistory) -> int:
-    """Return how many of the last windows are lost, without one in between that is not."""
+    """Return how many of the most recent windows in a row were lost to faults. Gaps are skipped."""
     windows = [each for each in reversed(history.windows) if not each.unwatched]
     return next((count for count, each in enumerate(windows) if not is_lost(each)), len(windows))
 
 
 def worst_first(found: Iterable[MachineHistory]) -> list[MachineHistory]:
-    """Order by faults alone. An order by lent hours would rank the owners by their absence."""
+    """Return the histories sorted by their faults, the worst first.
+
+    Lent hours are ignored on purpose: an order by them would rank the owners by their absence.
+    """
 
     def badness(history: MachineHistory) -> tuple[int, int, int]:
         last = history.last_window
@@ -141,9 +149,9 @@ def worst_first(found: Iterable[MachineHistory]) -> list[MachineHistory]:
 
 
 def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[CheckResult]:
-    """Yield a finding for each fault to which hosts have lost their last window.
+    """Yield a warning for each fault that has cost hosts their last window.
 
-    During a window, the conditions name the present fault instead.
+    Machines whose window is still open are skipped: their conditions name the present fault.
     """
     lost = []
     for machine in machines:
@@ -163,7 +171,10 @@ def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[Che
 
 
 def past_warnings(fleet: Fleet, at: datetime, now: datetime) -> list[str]:
-    """Return a warning if a result for a past instant could be taken for a record: the fleet has run."""
+    """Return a warning that a result for a past instant is computed, and is not what really happened.
+
+    The list is empty if `at` is not in the past, or no machine has a phase, so that the fleet has never run.
+    """
     if now - at <= _JUST_NOW or not any(each.view.status.phase for each in fleet.machines):
         return []
     text = "this is no record: it is computed from the present schedules and statuses"

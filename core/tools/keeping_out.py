@@ -1,4 +1,7 @@
-"""The two fields by which a command keeps a host out. If a manifest undoes one, the other may still last."""
+"""The two changes by which a command keeps a host out: the kill switch, and the override.
+
+If the apply of a manifest undoes one of them, the other may still last.
+"""
 
 from collections.abc import Mapping
 from typing import Any
@@ -19,7 +22,10 @@ def override_change(override: Override | None) -> FieldChange:
 
 
 def lasting_way_out(machine: Mapping[str, Any], name: str) -> str:
-    """Return a sentence with the mildest command that no manifest of the stored machine undoes, or ""."""
+    """Return a sentence that advises a command which keeps the host out, and which no apply will undo.
+
+    It prefers `5spot override` to `5spot kill-switch`. It is empty if the machine's manifests undo both.
+    """
     ways = {
         f"`5spot override {name} off` keeps the host out": override_change(Override(active=False)),
         f"`5spot kill-switch {name}` keeps the host out, without a drain": kill_switch_change(on=True),

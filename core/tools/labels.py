@@ -16,7 +16,11 @@ _THERE: Final = re.compile(rf"(!?)\s*({_KEY})")
 
 @attrs.frozen
 class Requirement:
-    """A label has one of the values, or any value if `values` is None. `negated` requires the opposite."""
+    """One requirement of a label selector.
+
+    The label `key` must have one of `values`, or any value if `values` is None. `negated` requires the
+    opposite.
+    """
 
     key: str
     values: Collection[str] | None

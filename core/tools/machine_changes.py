@@ -1,6 +1,7 @@
 """What the commands `override`, `reclaim request` and `uninstall` change on a machine.
 
-For `uninstall`, a machine is the stored object: one that cannot be decoded must be deleted, too.
+The functions for `uninstall` take the raw stored object, because a machine that cannot be decoded must be
+deleted, too.
 """
 
 import shlex
@@ -42,7 +43,7 @@ from fivespot.core.names import (
 from fivespot.core.protocol.keys import KeyLocation, NodeStep, removed_by
 
 _OUTLASTING: Final = (reasons.PODS_WAIT_FOR_HOST, reasons.PODS_SPARED, reasons.NODE_OUT_OF_SERVICE)
-"""What the controller cannot end on a plain Node before it lets the machine go."""
+"""The problems of a plain Node that the controller cannot end before a deleted machine is gone."""
 
 
 def override_patch(
@@ -50,8 +51,8 @@ def override_patch(
 ) -> tuple[dict[str, Any], bool]:
     """Return the merge patch that sets or removes the override, and whether it changes the machine.
 
-    It also sets `schedule`, to undo an override of the first release: between two patches, the machine could
-    join or leave.
+    If `schedule` is given, the patch also sets `spec.schedule`, which undoes an override of the first
+    release. Both are in one patch, because the machine could join or leave between two patches.
     """
     value = str(override) if override else None
     patch: dict[str, Any] = {"metadata": {"annotations": {OVERRIDE: value}}}
@@ -67,20 +68,26 @@ def current_override(machine: MachineView, now: datetime) -> Override | None:
 
 
 def shortens_off(old: Override, new: Override | None) -> bool:
-    """Whether both are `off`, and the new one ends earlier."""
+    """Whether both overrides are `off`, and the new one ends before the old one."""
     if new is None or new.until is None or old.active or new.active:
         return False
     return old.applies(new.until)
 
 
 def needs_request(machine: MachineView) -> bool:
-    """Whether a machine is in its cluster, joins it, or has pods there, and no reclaim removes it yet."""
+    """Whether a reclaim request has anything to do for this machine.
+
+    That is so if the machine is lent, is joining, or has pods on its closed Node, and is not reclaimed yet.
+    """
     lent = machine.status.node_ref or is_lent(machine.status)
     return reclaimed(machine) is None and bool(lent or has_pods_while_closed(machine))
 
 
 def has_pods_while_closed(machine: MachineView) -> bool:
-    """Whether a request would only end pods, and start no hold."""
+    """Whether the machine accepts reclaims, and its closed Node has pods.
+
+    A reclaim request then only ends these pods, and starts no hold.
+    """
     found = condition(machine.status.conditions, reasons.NODE_UNDISTURBED)
     return (
         machine.intent.reclaim_enabled and found is not None and found.reason == reasons.PODS_ON_CLOSED_NODE
@@ -88,7 +95,10 @@ def has_pods_while_closed(machine: MachineView) -> bool:
 
 
 def node_for_request(machine: MachineView) -> tuple[str, str]:
-    """Return name and uid of the Node for a reclaim request, or raise FivespotError if it had no effect."""
+    """Return name and uid of the Node on which to write a reclaim request.
+
+    Raise FivespotError if the request would have no effect.
+    """
     meta = machine.metadata
     node = machine.intent.node_name
     ready = condition(machine.status.conditions, reasons.READY)
@@ -124,9 +134,10 @@ def secret_of(machine: Mapping[str, Any]) -> str:
 def closed_node_notes(
     machines: Sequence[Mapping[str, Any]], seen: Mapping[str, NodeView] | None
 ) -> list[str]:
-    """Return how to open the Nodes that deleted machines leave closed, and which Nodes are open instead.
+    """Return notes on how to open the Nodes that deleted machines leave closed, and on those left open.
 
-    `seen` has the Nodes of the controller's cluster after the deletion. Without it, the status counts.
+    `seen` has the Nodes of the controller's cluster after the deletion. If it is None, the machines'
+    statuses are used instead.
     """
     closed: dict[str, set[str]] = {}
     opened: set[str] = set()
@@ -155,20 +166,27 @@ def closed_node_notes(
 
 
 def _closes(machine: Mapping[str, Any]) -> bool:
-    """Whether the controller closes the Node of a machine with `spec.node` before it lets the machine go."""
+    """Whether the controller will close the Node of a `spec.node` machine before it removes the finalizer."""
     reason = condition_in(part(machine, "status"), reasons.READY).get("reason")
     return FINALIZER in (machine["metadata"].get("finalizers") or ()) and reason not in LEFT_ALONE
 
 
 def propagation(machine: Mapping[str, Any]) -> Literal["Background", "Orphan"]:
-    """Return the policy of the deletion. It replaces an earlier one, and a leaving machine must not stay."""
+    """Return the propagation policy with which `uninstall` deletes this ScheduledMachine.
+
+    It is Orphan, so that the Machine stays, except for a plain Node and for a machine that is being deleted
+    with its dependents already. A new policy replaces the earlier one, and a leaving machine must not stay.
+    """
     meta = machine["metadata"]
     leaving = meta.get("deletionTimestamp") and ORPHAN not in meta.get("finalizers", ())
     return "Background" if leaving or plain_node(machine) else "Orphan"
 
 
 def kinds_that_stay(machine: Mapping[str, Any]) -> list[tuple[str, str]]:
-    """Return group and kind of the objects that outlive the machine. They have its name."""
+    """Return group and kind of each object that stays after `uninstall` has deleted the machine.
+
+    These objects have the machine's name.
+    """
     spec = part(machine, "spec")
     status = part(machine, "status")
     refs = [part(status, f"{it}Ref") or part(spec, f"{it}Spec") for it in ("bootstrap", "infrastructure")]
@@ -177,7 +195,10 @@ def kinds_that_stay(machine: Mapping[str, Any]) -> list[tuple[str, str]]:
 
 
 def left_on_nodes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
-    """Return, for each Cluster, the commands that remove what only a controller would lift from its Nodes."""
+    """Return a note for each Cluster, with the kubectl commands that clean its Nodes after `uninstall`.
+
+    They remove the taints, cordons and labels that otherwise only the controller would remove.
+    """
     commands: dict[str, dict[str, list[str]]] = {}
     for machine in filter(kinds_that_stay, machines):
         status = part(machine, "status")
@@ -213,13 +234,16 @@ def finalizer_patch(machine: Mapping[str, Any]) -> dict[str, Any] | None:
 
 
 def node_warning(machine: Mapping[str, Any]) -> str:
-    """Return the problem of a plain Node that outlasts the machine and its conditions; empty if none does."""
+    """Return the message of a problem on a plain Node that will remain after `uninstall`; else "".
+
+    The condition that reports the problem is deleted with the machine.
+    """
     found = condition_in(part(machine, "status"), reasons.NODE_UNDISTURBED)
     return text_of(found, "message") if text_of(found, "reason") in _OUTLASTING else ""
 
 
 def reset_warning(machine: Mapping[str, Any]) -> str:
-    """Return why the host may keep its kubelet; empty if there is no sign of that.
+    """Return a warning if the host has missed its reset, or may miss it, and so keeps its kubelet; else "".
 
     Without its ScheduledMachine, no next join resets the host, and no condition reports a missed reset.
     """
@@ -254,7 +278,10 @@ def what_stays(machine: Mapping[str, Any], *, open_nodes: bool = False) -> str:
 
 
 def returns_by_itself(machine: MachineView) -> bool:
-    """Whether a machine waits for its owner, or has a hold that ends without a release."""
+    """Whether a machine that is out will be lent again without `5spot reclaim release`.
+
+    That is so if it only waits for its owner, or its hold ends by itself.
+    """
     if (reclaim := reclaimed(machine)) is None:
         return machine.status.decided_by == Decider.OWNER.value
     return bool(reclaim.ends or reclaim.until or reclaim.next_window)

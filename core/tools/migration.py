@@ -117,7 +117,7 @@ def _split(body: Mapping[str, Any], origin: Origin) -> Iterator[Document]:
 
 
 def _manifest_metadata(metadata: Mapping[str, Any]) -> dict[str, Any]:
-    """Return what belongs into a manifest; the API server and controllers write the rest."""
+    """Return only the metadata that belongs in a manifest; the API server and controllers write the rest."""
     kept = {key: metadata[key] for key in _OF_A_MANIFEST if key in metadata}
     if LAST_APPLIED in part(kept, "annotations"):
         kept["annotations"] = {
@@ -129,7 +129,7 @@ def _manifest_metadata(metadata: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _below(origin: Origin, new: str, old: str) -> Origin:
-    """Return an origin that finds fields below `new` where the old manifest has them, below `old`."""
+    """Return an origin that looks up a field under the path `new` at the old manifest's path `old`."""
 
     def line_of(field: str) -> int:
         return origin.line_of(old + field.removeprefix(new) if field.startswith(new) else field)

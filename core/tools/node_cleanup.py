@@ -1,6 +1,6 @@
 """What `uninstall --open-nodes` removes from a plain Node, and which Nodes it spares.
 
-A Node is the stored object, because `NodeView` has only the keys that this release knows.
+The functions take the raw stored Node, because `NodeView` has only the keys that this release knows.
 """
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -25,7 +25,7 @@ class Cleanup:
     """The change to one Node.
 
     Attributes:
-        removed: each thing that goes, such as `taint KEY:EFFECT`.
+        removed: each thing that is removed, such as `taint KEY:EFFECT`.
         patch: a merge patch for this version of the Node.
         spared: why the Node stays as it is; then nothing is removed.
         cordoned: whether the Node keeps a cordon that is not ours.
@@ -46,13 +46,15 @@ def cleanup_of(
     machines: Iterable[Mapping[str, Any]],
     deleted: Collection[str] = (),
 ) -> Cleanup | None:
-    """Return the change to a Node; None if it has nothing of ours, or is not a plain Node of the namespace.
+    """Return the change that removes all of 5-Spot from a Node, or the reason why the Node is spared.
+
+    Return None if the Node has nothing of 5-Spot, or is not a plain Node of the namespace.
 
     Args:
         document: the Node.
-        namespace: None for all.
-        machines: those of the namespace that still exist.
-        deleted: the keys of those that the command deletes.
+        namespace: the namespace whose Nodes are cleaned; None for all.
+        machines: the machines of that namespace that still exist.
+        deleted: `namespace/name` of each machine that the command deletes.
     """
     node = read_node(document)
     if is_of_cluster_api(node):
@@ -81,6 +83,7 @@ def _is_ours(key: str) -> bool:
 
 
 def _without_ours(document: Mapping[str, Any], node: NodeView) -> Cleanup:
+    """Return the Cleanup that removes our labels, annotations, taints and cordon from a Node."""
     meta = part(document, "metadata")
     labels = [
         key

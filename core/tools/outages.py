@@ -1,6 +1,8 @@
-"""Will a command take effect? All commands that change or report a loan ask this module (ADR/0071).
+"""Detect the outages that keep a command from taking effect, such as a missing leader (ADR/0071).
 
-It reads Leases, and fields and reasons of a status. It only quotes the message of a condition.
+All commands that change or report a loan use this module. It decides from Leases, and from the fields and
+reasons of a status. It only quotes the message of a condition, except in a status that 0.5.0 wrote: there,
+the message says whether the controller has kept its connection.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -39,7 +41,7 @@ class OutageCause(StrEnum):
 
 
 class NodeOutage(NamedTuple):
-    """Why the controller cannot act on a machine's Node. `why` is from the status."""
+    """The reason why the controller cannot act on a machine's Node. `why` is the message from its status."""
 
     cause: OutageCause
     why: str
@@ -48,7 +50,7 @@ class NodeOutage(NamedTuple):
 
     @property
     def warning(self) -> str:
-        """A sentence whose subject is the machine."""
+        """The warning, as a sentence without its subject: the caller puts the machine before it."""
         if self.cause is OutageCause.NODE_LEFT_ALONE:
             fact = "has a Node that the controller may not touch"
         else:
@@ -59,7 +61,7 @@ class NodeOutage(NamedTuple):
 
 
 class WaitingOwner(NamedTuple):
-    """A request that is on the Node of the machine with this key, during an outage."""
+    """A reclaim request that waits on a Node during an outage. `machine` is `namespace/name`."""
 
     machine: str
     node: str
@@ -67,7 +69,7 @@ class WaitingOwner(NamedTuple):
 
     @property
     def finding(self) -> CheckResult:
-        """The same for `status` and `doctor`."""
+        """The waiting request as a warning for `status` and `doctor`."""
         since = f" since {format_instant(at)}" if (at := self.request.at) else ""
         text = f"{self.machine} is requested back{since}, without an answer: {self.request.reason}"
         return CheckResult(CheckLevel.WARNING, "Owner waits", text, BY_HAND, (self.machine,))
@@ -75,15 +77,16 @@ class WaitingOwner(NamedTuple):
 
 @attrs.frozen(kw_only=True)
 class Outages:
-    """The stopped processes of one cluster, and the requests that wait for them.
+    """The stopped controller and providers of one cluster, and the reclaim requests that wait for them.
 
     Attributes:
-        no_leader: empty if a controller leads, or if that is unknown.
+        no_leader: the warnings that no controller is the leader; empty if one is, or if that is unknown.
         led_until: without a leader, when the last one renewed its Lease.
         no_provider: the stopped providers that the machines need.
         waiting: the unanswered requests, if they were looked for.
         unchecked: the checks that could not be made. Each command warns of them.
-        unread_nodes: the clusters in which more owners may wait.
+        unread_nodes: a warning for each cluster whose Nodes could not be read, so that more owners may wait
+            there.
     """
 
     no_leader: tuple[CheckResult, ...] = ()
@@ -95,7 +98,7 @@ class Outages:
 
     @property
     def findings(self) -> tuple[CheckResult, ...]:
-        """The stopped processes, and the owners who wait."""
+        """The check results for the stopped controller and providers, and for the waiting owners."""
         return (*self.no_leader, *self.no_provider, *(each.finding for each in self.waiting))
 
     @property
@@ -113,7 +116,7 @@ class Outages:
         ]
 
     def causes(self, machine: MachineView) -> list[OutageCause]:
-        """Return all that keeps this machine from following its rules."""
+        """Return the outages that affect this machine."""
         causes = [OutageCause.NO_LEADER] if self.no_leader else []
         if any(machine.metadata.key in each.machines for each in self.no_provider):
             causes.append(OutageCause.NO_PROVIDER)
@@ -122,7 +125,7 @@ class Outages:
         return causes
 
     def blocks(self, machine: MachineView) -> bool:
-        """Whether an override or a release has no effect now.
+        """Whether an outage keeps an override or a release of this machine from taking effect now.
 
         Neither needs a provider, and Cluster API removes a host also if its Node is out of our reach.
         """
@@ -150,9 +153,9 @@ def node_outage(machine: MachineView) -> NodeOutage | None:
 
 
 def why_pods_stay(machine: MachineView) -> str:
-    """Return why the controller certainly ends no pod of the machine; empty if the status shows no cause.
+    """Return why the controller certainly cannot end the machine's pods; empty if the status shows no cause.
 
-    A Node that was closed before it went out of reach probably has none.
+    It is also empty for a Node that was closed before it became unreachable: that Node probably has no pods.
     """
     outage = node_outage(machine)
     if outage is None or not (outage.cause is OutageCause.NODE_LEFT_ALONE or is_lent(machine.status)):
@@ -161,7 +164,10 @@ def why_pods_stay(machine: MachineView) -> str:
 
 
 def missing_leader(leases: Sequence[CheckResult]) -> tuple[CheckResult, ...]:
-    """Return the findings about the Leases of all namespaces, unless one of them has a leader."""
+    """Return a warning for each of the controller's Leases if none of them has a leader; else nothing.
+
+    `leases` has the check result of the Lease in each namespace.
+    """
     if any(each.level is CheckLevel.OK for each in leases):
         return ()
     effect = "without a leader, no machine joins or leaves"
@@ -169,7 +175,10 @@ def missing_leader(leases: Sequence[CheckResult]) -> tuple[CheckResult, ...]:
 
 
 def no_lease(name: str) -> CheckResult:
-    """Return that the leader is unknown. A controller without leader election has no Lease."""
+    """Return the warning that the controller's Lease does not exist, so that the leader is unknown.
+
+    This is no failure: a controller without leader election has no Lease.
+    """
     fix = (
         "none, if the controller runs with --no-leader-elect; else start it, "
         "or name its Lease with --lease-name and --lease-namespace"
@@ -186,10 +195,12 @@ def provider_of(machine: MachineView) -> str:
 def stopped_providers(
     leases: Sequence[tuple[str, CheckResult]], machines: Sequence[MachineView]
 ) -> Iterator[CheckResult]:
-    """Yield a finding for each Lease of a provider that a machine needs, and that no other Lease replaces.
+    """Yield a warning for each provider Lease without a leader, if a machine needs that provider.
 
-    `leases` has the name and the state of each Lease. A provider that never had one is not found here: its
-    schedules have no answer, or it runs without an election.
+    There is no warning if the provider runs under another Lease.
+
+    `leases` has the name and the check result of each Lease. A provider that never had a Lease is not found
+    here: its schedules have no answer, or it runs without an election.
     """
     running = [name for name, state in leases if state.level is CheckLevel.OK]
     unserved = {it.name for it in PROVIDER_KINDS if not any(_covers(name, it.name) for name in running)}
@@ -206,7 +217,10 @@ def stopped_providers(
 
 
 def _covers(lease: str, provider: str) -> bool:
-    """Whether the holder of a Lease runs this provider. Its name lists them, unless it has all."""
+    """Whether the holder of this Lease runs this provider.
+
+    The name of a Lease lists its providers, unless its holder runs all of them.
+    """
     return lease == PROVIDER_LEASE or (lease.startswith(f"{PROVIDER_LEASE}-") and f"-{provider}" in lease)
 
 
@@ -217,7 +231,7 @@ def node_name_of(machine: MachineView) -> str:
 
 
 def waiting_owners(machines: Iterable[MachineView], nodes: Mapping[str, NodeView]) -> Iterator[WaitingOwner]:
-    """Yield the requests on these Nodes, except those that a reclaim has answered."""
+    """Yield each machine's reclaim request on these Nodes, unless the controller has handled it."""
     for machine in machines:
         name = node_name_of(machine)
         request = request_on(nodes.get(name))

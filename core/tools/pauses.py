@@ -15,7 +15,9 @@ from fivespot.core.names import PAUSED
 
 @attrs.define
 class Pauses:
-    """The objects that were read, by namespace and name. Nothing is known about the others.
+    """The pause state of the Clusters and Machines that were read, by namespace and name.
+
+    Nothing is known about objects that are not listed.
 
     Attributes:
         machines: whether each Machine has the annotation that pauses it.
@@ -25,7 +27,7 @@ class Pauses:
     machines: dict[tuple[str, str], bool] = attrs.field(factory=dict)
 
     def add(self, kind: str, body: Mapping[str, Any], namespace: str = "") -> None:
-        """Record an object of Cluster API. `namespace` counts if it has none."""
+        """Record the pause state of a Cluster or a Machine. `namespace` is used if the object has none."""
         # Cluster API judges whether the object is valid.
         with contextlib.suppress(InvalidSpec):
             meta = decode_metadata(body.get("metadata"))

@@ -24,8 +24,8 @@ class Branch:
         active: its answer; None if it has none.
         why: the message of its `Ready`, or why it cannot be read.
         decides: whether the answer at the root comes from this provider.
-        operator: of a composite, such as `allOf`; empty for other kinds.
-        members: of a composite. Empty if they are earlier in the tree, or nested too deeply.
+        operator: the operator of a composite, such as `allOf`; empty for other kinds.
+        members: the members of a composite. Empty if they are earlier in the tree, or nested too deeply.
         repeated: whether its members are earlier in the tree.
     """
 
@@ -41,7 +41,8 @@ class Branch:
 def provider_tree(root: ScheduleReference, members: Members, now: datetime) -> Branch:
     """Return the tree below a provider. Its size is linear in the references, even with shared members.
 
-    A composite's members are listed where it first appears, and again if it first decides later.
+    A composite's members are listed where it first appears. If it does not cause the answer there, they are
+    listed again where it first does.
     """
     listed: set[tuple[str, bool]] = set()
 
@@ -64,6 +65,7 @@ def provider_tree(root: ScheduleReference, members: Members, now: datetime) -> B
 
 
 def _alone(reference: ScheduleReference, members: Members, *, decides: bool) -> Branch:
+    """Return the branch of one provider, without its members."""
     seen = members.seen(reference)
     verdict = verdict_of(seen, reference)
     view = value_of(seen)

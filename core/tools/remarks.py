@@ -1,7 +1,8 @@
-"""Group machines by reason and fields, for all views. The text of a group must apply to each member.
+"""Group machines that have the same reason, so that a view can describe them with one text.
 
-A message in a status often has its machine's names, and no view edits a message. So machines share a message
-only if each has exactly that one. Otherwise they share a summary, which is made from reason and fields.
+That text must be true of each machine in the group. A message in a status often has its machine's names, and
+no view edits a message. So machines share a message only if each has exactly that one. Otherwise they share a
+summary, which is made from the reason and from fields of the machine.
 """
 
 from collections.abc import Callable, Hashable, Iterable, Sequence
@@ -12,7 +13,7 @@ from fivespot.core.api.common import condition
 from fivespot.core.decision.observation import MachineView
 
 FEW: Final = 3
-"""Up to so many objects with the same trouble are worth a line each."""
+"""Up to this many objects with the same trouble get a line each; more are summarised."""
 _MEANINGS: Final = {
     reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE: "kept out of the cluster after a reclaim",
     reasons.JOIN_RETRIED: "the host has failed to join, and the controller tries again",
@@ -56,7 +57,7 @@ class MachineMessage(NamedTuple):
 
 
 class Statement(NamedTuple):
-    """A text that is true of the machine of each remark."""
+    """A text that is true of a group of machines. `remarks` has the own message of each machine."""
 
     text: str
     remarks: Sequence[MachineMessage]
@@ -81,7 +82,11 @@ def grouped(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
 
 
 def statements(remarks: Sequence[MachineMessage], reason: str) -> list[Statement]:
-    """Return statements for the remarks about one reason, in their order. Each remark is in exactly one."""
+    """Group the machines' messages about one reason, and return a statement for each group, in order.
+
+    Equal messages share a statement. Different messages with the same summary share one if there are more
+    than a few. Each message is in exactly one statement.
+    """
     # The message of a trouble has details. The others add only names to their summary.
     has_details = (
         reasons.row_of(reason).severity is not reasons.ReasonSeverity.ROUTINE and reason not in _OF_RECLAIM
@@ -103,7 +108,10 @@ def meaning_of(reason: str) -> str:
 
 
 def remark_on(machine: MachineView, reason: str, message: str) -> MachineMessage:
-    """Return a remark whose summary has the fields in which the causes of this reason differ."""
+    """Return a machine's message together with a summary, by which similar machines are grouped.
+
+    The summary is the meaning of `reason`, plus the field that tells its causes apart, such as the Cluster.
+    """
     status = machine.status
     intent = machine.intent
     summary = meaning_of(reason)

@@ -14,7 +14,7 @@ from fivespot.core.tools.simulation.schedules import Providers
 
 
 class UnknownMachine(FivespotError):  # noqa: N818 - a fact about the name
-    """No machine has a name, or machines in several namespaces have it. `remedy` ends the message."""
+    """A name matches no machine, or machines in several namespaces. `remedy` is the end of the message."""
 
     def __init__(self, problem: str, remedy: str = "") -> None:
         super().__init__(problem + remedy)
@@ -23,10 +23,12 @@ class UnknownMachine(FivespotError):  # noqa: N818 - a fact about the name
 
 @attrs.frozen(kw_only=True)
 class Selection:
-    """Some machines. Without any field set: all in files, and those of the context's namespace in a cluster.
+    """A user's choice of machines, by names, namespace and labels.
+
+    If no field is set, it selects all machines in files, and those of the context's namespace in a cluster.
 
     Attributes:
-        names: each is `NAME` or `NAMESPACE/NAME`.
+        names: the names of the machines, each `NAME` or `NAMESPACE/NAME`.
         selector: a label selector.
     """
 
@@ -67,7 +69,10 @@ class Selection:
 
 
 def missing_namespace_warnings(documents: Iterable[Document], scope: str | None) -> Iterator[str]:
-    """Warn of the objects that a namespace does not select, although `kubectl apply -n` puts them there."""
+    """Yield a warning that `-n` does not select the manifests that have no namespace.
+
+    That may surprise, because `kubectl apply -n` would put them into that namespace.
+    """
     if scope in (None, DEFAULT_NAMESPACE):
         return
     ours = (it.body for it in documents if f"{MACHINE_GROUP}/" in str(it.body.get("apiVersion")))

@@ -1,4 +1,4 @@
-"""What a controller says at its end: which hosts stay lent, with nothing to answer their owners."""
+"""The warnings of a controller that stops: which hosts stay lent, while nothing answers their owners."""
 
 from collections.abc import Iterable, Mapping
 from typing import Final
@@ -21,8 +21,9 @@ def still_lent(machines: Iterable[MachineView], nodes: Mapping[str, NodeView] | 
     """Return a warning for each plain Node that is lent, or may be, and one for Cluster API's lent machines.
 
     Args:
-        machines: of both ways.
-        nodes: by name, at least those of the controller's own cluster that consent; None if they are unknown.
+        machines: all machines, with plain Nodes and with Cluster API.
+        nodes: the Nodes by name, at least those of the controller's own cluster that consent; None if they
+            are unknown.
     """
     warnings = set()
     joined = []

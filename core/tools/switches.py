@@ -1,4 +1,7 @@
-"""The switches of a machine. A manifest should leave them to the people who handle an emergency."""
+"""The switches of a machine, `killSwitch` and `enabled`.
+
+A manifest should not set them, so that its apply does not undo what a person sets in an emergency.
+"""
 
 from collections.abc import Mapping
 from typing import Any, Final
@@ -8,7 +11,10 @@ SWITCHES: Final = {"killSwitch": False, "enabled": True}
 
 
 def idle_switches(machine: Mapping[str, Any]) -> tuple[str, ...]:
-    """Return the switches that a manifest sets to their default. An export has them from the server."""
+    """Return the switches that a manifest explicitly sets to their default.
+
+    An export from a cluster gives none, because there the API server has added the defaults.
+    """
     if machine["metadata"].get("resourceVersion"):
         return ()
     return tuple(field for field, usual in SWITCHES.items() if machine["spec"].get(field) is usual)

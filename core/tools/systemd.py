@@ -51,7 +51,7 @@ _ACCOUNT: Final = {"name": CONTROLLER_ACCOUNT, "namespace": SYSTEM_NAMESPACE}
 
 
 def for_systemd(manifests: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Return the objects of a trial, all roles for the controller's account, and a Secret for its token.
+    """Return the objects for a systemd service: those of a trial, all roles, and a Secret for its token.
 
     One process does the work of the controller and of the providers, so one account has the roles of both.
     It gets those of the providers by bindings of its own. So all other objects are as in an installation with

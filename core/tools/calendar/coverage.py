@@ -1,4 +1,4 @@
-"""Where the days of a calendar and its events do not agree: cut events, and times without an event."""
+"""Warn where the events of a calendar do not fit its range of days: cut events, and times without any."""
 
 from collections.abc import Collection, Iterator
 from datetime import date, timedelta
@@ -22,9 +22,11 @@ def days_of_events(events: Collection[CalendarEvent], zone: ZoneInfo) -> Days:
 
 
 def last_event_remark(calendar: EventCalendar, *, is_schedule: bool) -> str:
-    """Return the remark that names the day of the last event; empty if that is none, or a cut one.
+    """Return a remark that names the day on which the last event ends.
 
-    It is a warning if a whole schedule goes on for so long that the warning of its end would come too late.
+    It is empty if there is no event, or the last one ends after the calendar's days. It is a warning if the
+    output is a whole schedule (`is_schedule`) that lasts so much longer than that event that the warning of
+    its end would come too late.
     """
     if not calendar.events or (last := days_of_events(calendar.events, calendar.zone)[1]) > calendar.last:
         return ""
@@ -39,7 +41,10 @@ def last_event_remark(calendar: EventCalendar, *, is_schedule: bool) -> str:
 
 
 def later_term_warnings(first: date, today: date) -> Iterator[str]:
-    """Yield a warning if a schedule begins later. It may replace that of a term which has not ended."""
+    """Yield a warning if the schedule's first day is in the future.
+
+    Applying it now may replace the schedule of a teaching term that has not ended.
+    """
     if first > today:
         yield (
             f"the schedule knows no event before {first}. If it replaces that of a running term, "
@@ -70,6 +75,9 @@ def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:
 
 
 def _has_events(calendar: EventCalendar, year: int) -> bool:
-    """Return whether an event begins in a year or fills it. The rest of December's event proves nothing."""
+    """Return whether an event begins in this year, or lasts through all of it.
+
+    An event that only runs over from the December before does not show that the file covers the year.
+    """
     begins, ends = span(date(year, 1, 1), date(year, 12, 31), calendar.zone)
     return any(one.start < ends and (one.start >= begins or one.end >= ends) for one in calendar.events)

@@ -1,4 +1,4 @@
-"""What calendar programs mean when they mix dates and times, against RFC 5545."""
+"""Interpret dates and times that calendar programs mix in violation of RFC 5545."""
 
 from datetime import UTC, date, datetime, time, timedelta, tzinfo
 from typing import Final
@@ -13,7 +13,8 @@ def day_meant(at: date, home: tzinfo) -> date:
     """Return the day of an all-day series that an UNTIL, an EXDATE or a RECURRENCE-ID names.
 
     Exchange writes the day's first instant in UTC, and Google its last second. The author's zone may not be
-    `home`, so the nearest midnight counts. A midnight of no zone, or of two, counts at `home`.
+    `home`, so the nearest midnight counts. If the time is midnight in no zone, or on both sides
+    of the date line, its day in `home` is returned.
     """
     if not isinstance(at, datetime):
         return at
@@ -32,18 +33,25 @@ def end_meant(at: date, home: tzinfo) -> date:
 
 
 def _ends_day(at: date) -> bool:
+    """Whether the time is in the last minute of a day in some time zone, such as 23:59 or 18:29."""
     return isinstance(at, datetime) and at.minute % 15 == 14  # noqa: PLR2004 - zones differ by quarters of an hour
 
 
 def instant_meant(at: date, zone: tzinfo, clock: time) -> datetime:
-    """Return the instant that a value of a timed series names. It takes the zone and time of day it lacks."""
+    """Return the instant that a date or time in a series of timed events means.
+
+    A value without a zone gets `zone`, and a date also gets the time of day `clock`.
+    """
     if not isinstance(at, datetime):
         return datetime.combine(at, clock, zone)
     return at if at.tzinfo else at.replace(tzinfo=zone)
 
 
 def whole_minutes(start: datetime, end: datetime, home: tzinfo) -> tuple[datetime, datetime]:
-    """Return the UTC minutes that an event touches. An end at 23:59, in its zone or `home`, is midnight."""
+    """Return start and end of an event in UTC, rounded outwards to whole minutes.
+
+    An end at 23:59, in its own zone or in `home`, counts as midnight.
+    """
     until_midnight = _LAST_MINUTE in (end.time(), end.astimezone(home).time())
     start = start.astimezone(UTC)
     end = end.astimezone(UTC)

@@ -40,8 +40,8 @@ class EventCalendar:
     """Events over a range of days, and what a schedule does while they last.
 
     Attributes:
-        events: in any order. Those on other days do not count.
-        zone: of the schedule.
+        events: the events, in any order. Those outside the range of days are ignored.
+        zone: the time zone of the schedule.
         first: the first day.
         last: the last day, included.
         active: whether the schedule is open during the events and closed otherwise; else the reverse.
@@ -54,7 +54,7 @@ class EventCalendar:
     active: bool
 
     def known(self) -> Interval:
-        """Return the interval that the events describe."""
+        """Return the interval that the calendar covers: from the start of `first` to the end of `last`."""
         return span(self.first, self.last, self.zone)
 
     def open(self) -> list[Interval]:
@@ -62,7 +62,7 @@ class EventCalendar:
         return self.open_between(self.events, *self.known())
 
     def open_between(self, events: Iterable[CalendarEvent], start: datetime, end: datetime) -> list[Interval]:
-        """Return when these events let the schedule be open from `start` to `end`."""
+        """Return the intervals from `start` to `end` in which the schedule is open, given these events."""
         taken = clipped(merged((event.start, event.end) for event in events), start, end)
         return taken if self.active else gaps(taken, start, end)
 
@@ -110,7 +110,10 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
 
 
 def _end_at_midnight(entry: dict[str, Any]) -> None:
-    """Keep the night of this entry's date out of the next morning. A window belongs to its first day."""
+    """Change an override so that the windows of its date end at midnight at the latest.
+
+    A window belongs to the day on which it starts, so the next day's override could not close its morning.
+    """
     if "windows" not in entry:
         entry.setdefault("close", "24:00")
 
@@ -127,7 +130,7 @@ def _by_day(calendar: EventCalendar) -> Mapping[date, list[CalendarEvent]]:
 
 
 def _shape(day: date, events: list[CalendarEvent], calendar: EventCalendar) -> Shape:
-    """Return the windows of a day on which only these events matter."""
+    """Return the open windows of a day that has these events, in minutes after local midnight."""
     begins, ends = span(day, day, calendar.zone)
     shown = _shown(events, calendar.zone)
 

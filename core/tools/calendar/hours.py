@@ -48,15 +48,16 @@ def change(shape: Shape, usual: Shape) -> dict[str, Any]:
 
 
 def _cut(shape: Shape, *, open: int = -DAY_MINUTES, close: int = 2 * DAY_MINUTES) -> Shape:  # noqa: A002 - the field's name
+    """Return the windows, cut so that none starts before the minute `open` or ends after `close`."""
     cut = ((max(start, open), min(end, close)) for start, end in shape)
     return tuple((start, end) for start, end in cut if start < end)
 
 
 def overrides(changes: Iterable[tuple[date, dict[str, Any]]]) -> list[dict[str, Any]]:
-    """Return the entries of `spec.overrides`. Days changed alike share an entry, up to the limit of dates.
+    """Return the entries of `spec.overrides`. Days with the same change share an entry, up to `MAX_DATES`.
 
     Args:
-        changes: days in order, and the entry of each without `dates`.
+        changes: each day, in order, with its override entry without the field `dates`.
     """
     alike: dict[str, tuple[dict[str, Any], list[date]]] = {}
     for day, entry in changes:

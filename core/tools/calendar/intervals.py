@@ -1,4 +1,4 @@
-"""Intervals of time, and where a schedule differs from those in which it should be open."""
+"""Operations on intervals of time, and the comparison of a schedule with the times it should be open."""
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Mapping, Sequence
@@ -19,7 +19,7 @@ E = TypeVar("E", datetime, int)
 
 
 def merged(intervals: Iterable[tuple[E, E]]) -> list[tuple[E, E]]:
-    """Return the union in order. Intervals that touch become one, and those without length are dropped."""
+    """Return the union of the intervals, sorted. Touching ones become one, and empty ones are dropped."""
     joined: list[tuple[E, E]] = []
     for start, end in sorted(intervals):
         if joined and start <= joined[-1][1]:
@@ -30,7 +30,10 @@ def merged(intervals: Iterable[tuple[E, E]]) -> list[tuple[E, E]]:
 
 
 def gaps(intervals: Iterable[tuple[E, E]], start: E, end: E) -> list[tuple[E, E]]:
-    """Return the parts from `start` to `end` that no interval covers. The intervals are merged and within."""
+    """Return the parts from `start` to `end` that no interval covers.
+
+    The intervals must be merged, and lie within that range.
+    """
     uncovered: list[tuple[E, E]] = []
     for begins, ends in chain(intervals, [(end, end)]):
         if start < begins:
@@ -45,14 +48,14 @@ def clipped(intervals: Iterable[Interval], start: datetime, end: datetime) -> li
 
 
 def within(intervals: Sequence[Interval], start: datetime, end: datetime) -> list[Interval]:
-    """Return the same as `clipped` for merged intervals, without reading them all."""
+    """Return the parts of merged intervals between `start` and `end`: as `clipped`, but by binary search."""
     first = bisect_right(intervals, start, key=itemgetter(1))
     last = bisect_left(intervals, (end,))
     return clipped(intervals[first:last], start, end)
 
 
 def without(intervals: Iterable[Interval], others: Sequence[Interval]) -> list[Interval]:
-    """Return the parts of the intervals that none of the merged others covers."""
+    """Return the parts of `intervals` that `others` do not cover. `others` must be merged."""
     return [gap for start, end in intervals for gap in gaps(within(others, start, end), start, end)]
 
 
@@ -79,8 +82,8 @@ class Mismatch:
     """An interval in which a schedule and its source disagree.
 
     Attributes:
-        start: UTC.
-        end: UTC, half-open.
+        start: the first instant, in UTC.
+        end: the first instant after the interval, in UTC.
         active: what the schedule says; the source says the opposite.
     """
 
@@ -96,11 +99,11 @@ class Mismatch:
 def differences(
     kind: str, spec: Mapping[str, Any], wanted: Iterable[Interval], known: Interval
 ) -> list[Mismatch]:
-    """Return where a schedule is not open as wanted, in order.
+    """Return the intervals in which a schedule disagrees with `wanted`, in order.
 
     Args:
-        kind: of the schedule.
-        spec: of the schedule.
+        kind: the kind of the schedule.
+        spec: the spec of the schedule.
         wanted: when it should be open; merged, and within `known`.
         known: the interval to compare.
 

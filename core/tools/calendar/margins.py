@@ -39,7 +39,7 @@ class Margins:
         return f"{self.before // _MINUTE}m/{self.after // _MINUTE}m"
 
     def around(self, interval: Interval) -> Interval:
-        """Return an interval with the margins."""
+        """Return the interval, extended by the margins at both ends."""
         return interval[0] - self.before, interval[1] + self.after
 
 

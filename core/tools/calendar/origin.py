@@ -15,7 +15,7 @@ from fivespot.core.tools.calendar.margins import Margins
 from fivespot.core.tools.fleet import Provider
 
 DURING: Final = ("closed", "open")
-"""What a schedule is while an event or a session lasts."""
+"""The values of `--during`: the state of a schedule while an event or a session lasts."""
 FIRST_YEAR: Final = 1970
 LAST_YEAR: Final = 2199
 Days = tuple[date, date]
@@ -55,12 +55,15 @@ class CalendarOrigin:
 
     @property
     def file(self) -> str | None:
-        """The name of the iCalendar file; None for an exchange."""
+        """The name of the iCalendar file that the schedule was made from; None for an exchange."""
         of_exchange = self.annotations.get(CALENDAR_SOURCE, "").startswith("exchange_calendars")
         return self.calendar if CALENDAR_DURING in self.annotations and not of_exchange else None
 
     def options(self) -> tuple[Days, str, Margins]:
-        """Return the days, one of `DURING`, and the margins. Raise InvalidSpec for an invalid annotation."""
+        """Return the options with which the schedule was made: its days, `--during`, and its margins.
+
+        Raise InvalidSpec if one of their annotations is invalid.
+        """
         days = self._days()
         margins = self._margins()
         during = self.annotations.get(CALENDAR_DURING, "open")

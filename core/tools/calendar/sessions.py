@@ -22,7 +22,7 @@ class SessionCalendar:
     """The sessions of an exchange over a range of days.
 
     Attributes:
-        zone: of the exchange.
+        zone: the time zone of the exchange.
         first: the first day.
         last: the last day, included.
         sessions: the open intervals of each trading day. The exchange is closed on a day without any.
@@ -34,10 +34,10 @@ class SessionCalendar:
     sessions: Mapping[date, tuple[Interval, ...]]
 
     def known(self) -> Interval:
-        """Return the interval in which the exchange has no other sessions than these.
+        """Return the interval for which `sessions` is known to be complete.
 
-        If sessions begin on the evening before, the session after the last day may begin on the evening of
-        the last day.
+        It ends early if sessions begin on the evening before their day: the unknown session after the last
+        day may then begin on the evening of the last day.
         """
         start, end = span(self.first, self.last, self.zone)
         leads = (
@@ -77,7 +77,7 @@ def spec_of_sessions(calendar: SessionCalendar) -> dict[str, Any]:
 
 
 def hours_of(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
-    """Return a session of `day` in minutes of the local clock.
+    """Return start and end of a session of `day`, in minutes after local midnight.
 
     Raises:
         InvalidSpec: no window can express it. An edge has seconds, it begins before the evening before, or it
@@ -101,7 +101,7 @@ def hours_of(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
 
 
 def _usual_week(shapes: Mapping[date, Shape]) -> list[Shape]:
-    """Return the most common shape of each weekday. Of two that are equally common, take the open one."""
+    """Return the most common windows of each weekday. In a tie, an open day wins over a closed one."""
     counted: list[Counter[Shape]] = [Counter() for _ in DAY_NAMES]
     for day, shape in shapes.items():
         counted[day.weekday()][shape] += 1

@@ -1,4 +1,4 @@
-"""What the DaemonSet of an add-on does to a host: reboot it, or serve its pods."""
+"""Recognise the DaemonSets of add-ons that reboot a host, or that its pods depend on."""
 
 import re
 from typing import Final, NamedTuple
@@ -7,7 +7,13 @@ from fivespot.core.tools.doctor.scheduling import Object
 
 
 class Rebooter(NamedTuple):
-    """An add-on that reboots hosts: a word of its name or image, when it does so, and how to keep it off."""
+    """An add-on that reboots hosts.
+
+    Attributes:
+        word: a word in the name or the image of its DaemonSet, by which it is recognised.
+        when: when it reboots a host, for the message.
+        remedy: how to keep it off lent Nodes.
+    """
 
     word: str
     when: str

@@ -11,13 +11,16 @@ SUBJECT: Final = "admission policies"
 
 
 class ShippedPolicy(NamedTuple):
-    """A policy in `file`, whose binding has the same name. `risk` is what can happen without it."""
+    """An admission policy that 5-Spot ships in `file`, with a binding of the same name.
+
+    `risk` says what can happen without the policy.
+    """
 
     name: str
     file: str
     risk: str
     guards: str = ""
-    """A key that the policy of an earlier release does not name."""
+    """A key that only the current policy guards. An installed policy without it is outdated."""
 
 
 _CONTROLLER: Final = "deploy/controller/admission.yaml"
@@ -44,7 +47,7 @@ def enforcement(
     bindings: Sequence[Mapping[str, Any]],
     subject: str = SUBJECT,
 ) -> list[CheckResult]:
-    """Return a warning for each policy that refuses nothing, or one finding that all are enforced."""
+    """Return a warning for each shipped policy that is not enforced or is outdated; else one OK result."""
     installed = [each["metadata"]["name"] for each in policies]
     names = []
     found = []
@@ -60,13 +63,16 @@ def enforcement(
 
 
 def begun(shipped: Iterable[ShippedPolicy], found: Iterable[Mapping[str, Any]]) -> list[ShippedPolicy]:
-    """Return the shipped policies of which `found` has a part: the policy, or its binding."""
+    """Return the shipped policies that are at least partly installed: `found` has a policy or binding."""
     names = [each["metadata"]["name"] for each in found]
     return [policy for policy in shipped if any(policy.name in name for name in names)]
 
 
 def _gaps(name: str, installed: Sequence[str], bindings: Sequence[Mapping[str, Any]]) -> Iterator[str]:
-    """Yield why the policy is not enforced. A kustomization may have added a prefix or suffix to its name."""
+    """Yield why the policy `name` is not enforced; nothing if it is.
+
+    Names are matched by substring, because a kustomization may have added a prefix or suffix.
+    """
     policies = [each for each in installed if name in each]
     specs = {each["metadata"]["name"]: each.get("spec") or {} for each in bindings}
     ours = {key: spec for key, spec in specs.items() if name in key or name in spec.get("policyName", "")}

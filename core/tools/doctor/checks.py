@@ -20,7 +20,7 @@ from fivespot.core.text import counted, listed
 from fivespot.core.tools.remarks import grouped
 
 _MANY: Final = 10
-"""Findings with the same fix that are listed; a fleet has thousands of objects."""
+"""How many results with the same fix are listed; a fleet has thousands of objects."""
 _ACTS_WITHIN: Final = timedelta(minutes=2)
 """Cluster API sets the phase of a new Machine within seconds."""
 _CLOCK_SKEW: Final = timedelta(seconds=30)
@@ -46,7 +46,7 @@ class CheckResult:
         subject: the object or part that was checked: `permissions`, `Secret floor-2/grid-kubeconfig`.
         message: the result, as one sentence without a full stop.
         fix: what to do, often a command; empty if there is nothing to do.
-        machines: `namespace/name` of each machine, if the finding comes from their statuses or specs.
+        machines: `namespace/name` of each machine, if the result comes from their statuses or specs.
     """
 
     level: CheckLevel
@@ -57,27 +57,30 @@ class CheckResult:
 
 
 def ok(subject: str, message: str) -> CheckResult:
-    """Return a finding that needs no action."""
+    """Return a check result with the level OK: it needs no action."""
     return CheckResult(CheckLevel.OK, subject, message)
 
 
 def warning(subject: str, message: str, fix: str) -> CheckResult:
-    """Return a finding that a person should know."""
+    """Return a check result with the level WARNING: a person should know about it."""
     return CheckResult(CheckLevel.WARNING, subject, message, fix)
 
 
 def failed(subject: str, message: str, fix: str) -> CheckResult:
-    """Return a finding that keeps the controller from working."""
+    """Return a check result with the level FAILED: the problem keeps the controller from working."""
     return CheckResult(CheckLevel.FAILED, subject, message, fix)
 
 
 def level_of(severity: ReasonSeverity) -> CheckLevel:
-    """Return the level for a reason that is not routine."""
+    """Return the check level for the severity of a reason that is not routine: FAILED or WARNING."""
     return CheckLevel.FAILED if severity is ReasonSeverity.FAILURE else CheckLevel.WARNING
 
 
 def shortened(findings: Iterable[CheckResult]) -> Iterator[CheckResult]:
-    """Return the first findings with each fix, and one that counts the others."""
+    """Yield at most `_MANY` warnings or failures with the same fix, and one result that counts the rest.
+
+    OK results are all kept.
+    """
     for (level, fix), found in grouped(findings, lambda it: (it.level, it.fix)).items():
         yield from found if level is CheckLevel.OK else found[:_MANY]
         if level is not CheckLevel.OK and (rest := len(found) - _MANY) > 0:
@@ -88,17 +91,20 @@ def shortened(findings: Iterable[CheckResult]) -> Iterator[CheckResult]:
 
 
 def kind_missing(kind: Kind, *, needed: bool) -> CheckResult:
-    """Check a kind of ours that is not served. `needed` is False for a provider kind that no machine uses."""
+    """Return the result for a kind of 5-Spot that the API server does not serve.
+
+    It is a failure, or only a warning if the kind is not `needed`: a provider kind that no machine uses.
+    """
     found = failed if needed else warning
     return found(kind.name, f"{kind.api_version} is not served", f"install the CRDs: {INSTALL_CRDS}")
 
 
 def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> CheckResult:
-    """Compare an installed CRD with ours: the server drops fields that its schema lacks, without an error.
+    """Compare an installed CRD with ours, and fail if it lacks fields: the server would silently drop them.
 
     Args:
-        kind: of ours, which the cluster serves.
-        installed: the CRD; None if it may not be read.
+        kind: a kind of 5-Spot that the cluster serves.
+        installed: the CRD in the cluster; None if the user may not read it.
     """
     if installed is not None:
         wanted = _schema(crd(kind), kind.version)
@@ -113,7 +119,7 @@ def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> CheckResu
 
 
 def _other_groups(kind: Kind, allowed: AllowedGroups, wanted: Any, found: Any) -> CheckResult | None:
-    """Check whether the CRD allows the same API groups as this controller."""
+    """Return a warning if the installed CRD allows other API groups than `allowed`; else None."""
     for template in ("bootstrapSpec", "infrastructureSpec"):
         if _pattern(wanted, template) != _pattern(found, template):
             options = " ".join(
@@ -165,14 +171,14 @@ def leader(
     *,
     process: str = "controller",
 ) -> CheckResult:
-    """Check whether a controller or a provider leads.
+    """Check whether a controller or a provider is the leader, and still renews its Lease.
 
     Args:
-        name: of the Lease, with its namespace.
-        holder: empty if the Lease was released.
-        renewed: by the holder's clock.
+        name: the namespace and name of the Lease.
+        holder: the identity that holds the Lease; empty if it was released.
+        renewed: the time of the last renewal, by the holder's clock.
         lasts: how long the Lease is valid without a renewal.
-        now: by our clock.
+        now: the current time, by our clock.
         process: the kind of process that holds such a Lease.
     """
     subject = f"Lease {name}"
@@ -186,7 +192,7 @@ def leader(
 
 
 def is_renewed(renewed: datetime | None, lasts: timedelta, now: datetime) -> bool:
-    """Return whether the holder of a Lease still renews it, although the clocks may differ."""
+    """Return whether a Lease was renewed within its duration `lasts`, plus an allowance for clock skew."""
     return renewed is not None and now - renewed <= lasts + _CLOCK_SKEW
 
 
@@ -230,7 +236,10 @@ def _cluster(subject: str, count: int, known: Known[ClusterView] | None) -> Chec
 
 
 def cluster_api_missing(why: str, *, needed: bool) -> CheckResult:
-    """Report that Cluster API is not installed. Before the first machine, it may not be `needed`."""
+    """Return the result that Cluster API is not installed: a failure if it is `needed`, else a warning.
+
+    Before the first machine exists, it may not be needed.
+    """
     fix = "install Cluster API: clusterctl init"
     if needed:
         return failed("Cluster API", why, fix)
@@ -257,7 +266,10 @@ def cluster_api_acts(machines: Sequence[CapiMachineView], now: datetime) -> Chec
 
 
 def contract(definition: Mapping[str, Any]) -> CheckResult | None:
-    """Check the CRD of a provider's kind for the label by which Cluster API finds the version to read."""
+    """Return a failure if a Cluster API provider's CRD lacks the contract label; else None.
+
+    Cluster API uses that label to find the version of the kind that it reads.
+    """
     metadata = definition.get("metadata", {})
     if any(label.startswith(f"{CAPI_GROUP}/v1") for label in metadata.get("labels") or {}):
         return None

@@ -65,7 +65,10 @@ def ours(found: Sequence[Deployment]) -> list[Deployment]:
 
 
 def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -> Iterator[CheckResult]:
-    """Check our Deployments. With a leader, a missing one is no failure: 5-Spot may run elsewhere."""
+    """Check that the Deployments of the controller and the providers exist and have available replicas.
+
+    If there is a leader, a missing Deployment is no failure: 5-Spot may run outside the cluster.
+    """
     if not ours(found):
         if not has_leader:
             text = f"none is seen to lead, and none is installed in namespace {namespace}"
@@ -87,7 +90,10 @@ def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -
 def placement(
     found: Sequence[Deployment], nodes: Sequence[Object], lent: Collection[str], namespace: str
 ) -> Iterator[CheckResult]:
-    """Warn of our Deployments whose next pod no Node takes. Nodes that are `lent` are about to consent."""
+    """Yield a warning for each Deployment of 5-Spot whose next pod could not be scheduled on any Node.
+
+    The Nodes named in `lent` count as lent, even if they do not have the consent label yet.
+    """
     for deployment in ours(found):
         refusals: dict[str, list[str]] = {}
         for node in nodes:
@@ -102,7 +108,7 @@ def placement(
 
 
 def _refusal(pod: Object, node: Object, lent: Collection[str]) -> str:
-    """Return why a Node is no place for a pod of ours; empty if it is one."""
+    """Return why a pod of 5-Spot cannot run on this Node; empty if it can."""
     if CONSENT in labels_of(node) or name_of(node) in lent:
         return "for lending"
     if not selects(pod, node):

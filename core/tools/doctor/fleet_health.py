@@ -33,7 +33,7 @@ from fivespot.core.tools.remarks import MachineMessage, Statement, remark_on, st
 HELD: Final = reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
 OUTDATED: Final = "status"
 _SUBJECTS: Final = {reasons.STATUS_OUTDATED: OUTDATED, reasons.OWNER_NOT_FIRST: "spec.reclaim.ownerFirst"}
-"""Released subjects that are no reasons. The conditions say no more about these two."""
+"""For two reasons, the subject that earlier releases printed. The conditions have no details on them."""
 _OF_OWNER: Final = (Decider.OWNER.value, Decider.RECLAIM.value)
 _NOT_READ: Final = Unknown(reasons.PROVIDER_UNREADABLE)
 
@@ -41,7 +41,7 @@ _NOT_READ: Final = Unknown(reasons.PROVIDER_UNREADABLE)
 def problems(
     machines: Iterable[Machine | MachineView], providers: Providers, now: datetime
 ) -> list[CheckResult]:
-    """Return the problems in the statuses and the specs. Machines with the same one share a finding."""
+    """Return the problems in the machines' statuses and specs. Machines with the same one share a result."""
     groups: dict[tuple[CheckLevel, str, str], dict[str, MachineMessage]] = {}
     for given in machines:
         placed = given if isinstance(given, Machine) else Machine(view=given)
@@ -68,7 +68,10 @@ def problems(
 
 
 def dry_run_problem(machine: MachineView, result: SpecCheck) -> CheckResult | None:
-    """Return what the controller would report about a dry run: a failure if the machine cannot join."""
+    """Return a check result for a machine's dry run that did not pass, as the controller would report it.
+
+    It is a failure if the machine cannot join, else a warning. Return None if there is nothing to report.
+    """
     check = current_check(Observation(machine=machine, spec_check=Present(result)), None)
     state = spec_condition(check)
     if state is None or result.reason == reasons.DRY_RUN_PASSED:
@@ -84,6 +87,7 @@ def awaiting_release(machine: MachineView) -> ReclaimedMachine | None:
 
 
 def _troubles(placed: Machine, providers: Providers, now: datetime) -> Iterator[MachineTrouble]:
+    """Yield the troubles in a machine's status, and those that an outdated status does not show yet."""
     machine = placed.view
     # Two conditions may have the same reason. The first one is the cause.
     first: dict[str, MachineTrouble] = {}
@@ -113,7 +117,10 @@ def _troubles(placed: Machine, providers: Providers, now: datetime) -> Iterator[
 
 
 def _context(placed: Machine, providers: Providers, now: datetime) -> ReconcileContext:
-    """Return what a controller would want now. It is unknown which objects exist, so the status counts."""
+    """Return the context in which a controller would reconcile the machine now, with its target.
+
+    The Machine and the Node are not read, so the status stands in for them.
+    """
     machine = placed.view
     reference = placed.view.intent.schedule
     provider = providers.get((machine.metadata.namespace, reference), _NOT_READ) if reference else _NOT_READ
@@ -131,7 +138,10 @@ def _context(placed: Machine, providers: Providers, now: datetime) -> ReconcileC
 
 
 def _unhandled_change(context: ReconcileContext) -> str:
-    """Return why the status should want the opposite; empty if it agrees with the target."""
+    """Return the change that the controller should have handled by now, but the status does not show.
+
+    The result is empty if the status agrees with the target.
+    """
     target = context.target
     since = context.verdict.last_transition
     kept = stored_keeping(context.machine) if context.status.decided_by in _OF_OWNER else None
@@ -145,6 +155,7 @@ def _unhandled_change(context: ReconcileContext) -> str:
 
 
 def _fix(reason: str, statement: Statement) -> str:
+    """Return the remedy for a reason, with a command that shows the details of the affected machines."""
     machines = statement.machines
     fix = for_each(machines, release_command) if reason == HELD else reasons.row_of(reason).remedy
     if reason in _SUBJECTS or (reason == HELD and len(machines) > 1):

@@ -1,4 +1,4 @@
-"""One finding for the machines with the same trouble, with a fix for all of them."""
+"""Merge the machines with the same trouble into one check result, with one fix for all of them."""
 
 from collections.abc import Callable, Sequence
 from typing import Final
@@ -7,13 +7,17 @@ from fivespot.core.text import counted, listed
 from fivespot.core.tools.remarks import MachineMessage, Statement, grouped, meaning_of, statements
 
 _MOST: Final = 10
-"""Findings for one reason."""
+"""The most check results for one reason."""
 _NAMED: Final = 20
-"""Machines that a command names."""
+"""The most machines that a suggested command names."""
 
 
 def findings_of(remarks: Sequence[MachineMessage], reason: str) -> list[Statement]:
-    """Return the statements about one reason. Of too many, the smallest ones share one without fields."""
+    """Group the machines' messages about one reason into at most `_MOST` statements.
+
+    If there would be more, the smallest groups share one statement that has only the general meaning of the
+    reason.
+    """
     found = statements(remarks, reason)
     if len(found) <= _MOST:
         return found
@@ -35,7 +39,11 @@ def sentence(statement: Statement, *, glue: str = ": ", example: bool = True) ->
 
 
 def for_each(machines: Sequence[str], command: Callable[..., str]) -> str:
-    """Return commands that cover all machines. `command` gets a namespace, then the names in it."""
+    """Return the text of the commands that cover all these machines, one command for each namespace.
+
+    `command` is called with a namespace, then the names in it. For more than `_NAMED` machines, the result is
+    one command with a placeholder.
+    """
     namespaces = grouped((key.split("/") for key in machines), lambda key: key[0])
     if len(machines) > _NAMED:
         namespace = next(iter(namespaces)) if len(namespaces) == 1 else "NAMESPACE"

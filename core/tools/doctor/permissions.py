@@ -23,13 +23,13 @@ _READ: Final = ("get", "list", "watch")
 
 @attrs.frozen
 class Right:
-    """One verb on one resource.
+    """One RBAC permission: one verb on one resource.
 
     Attributes:
-        resource: plural, with the sub-resource behind a slash, or EVERY_KIND.
-        namespace: None for all of them.
-        name: of the only object that the right covers; empty for all.
-        loss: what happens without an optional right; empty for a required one.
+        resource: the plural name, with a sub-resource after a slash, or EVERY_KIND.
+        namespace: the namespace in which the permission is needed; None for all namespaces.
+        name: the name of the only object that the permission covers; empty for all objects.
+        loss: what happens without an optional permission; empty for a required one.
     """
 
     group: str
@@ -53,11 +53,11 @@ def _rights(group: str, resource: str, *verbs: str, loss: str = "") -> tuple[Rig
 def controller(
     allowed: AllowedGroups, namespace: str = SYSTEM_NAMESPACE, lease: str = LEADER_LEASE
 ) -> tuple[Right, ...]:
-    """Return the rights in the management cluster.
+    """Return the RBAC permissions that the controller needs in the management cluster.
 
     Args:
         allowed: API groups of the bootstrap and infrastructure objects.
-        namespace: of the Lease.
+        namespace: the namespace of the Lease.
         lease: name of the Lease.
     """
     leases = Right("coordination.k8s.io", "leases", "create", namespace)
@@ -109,7 +109,7 @@ AGENT_IN_CHILD: Final = tuple(
 
 
 def on_nodes(machines: Sequence[MachineView]) -> tuple[Right, ...]:
-    """Return the rights in the cluster that has the Nodes of these machines."""
+    """Return the RBAC permissions that the controller needs in the cluster with these machines' Nodes."""
     rights = FOR_PLAIN_NODES if all(machine.intent.node_name for machine in machines) else IN_CHILD
     has_agent = any(machine.spec and machine.spec.has_agent for machine in machines)
     return rights + AGENT_IN_CHILD if has_agent else rights
@@ -119,8 +119,8 @@ def kubeconfig_roles(secrets: Iterable[tuple[str, str]], subject: Mapping[str, s
     """Return a Role and a RoleBinding for each namespace, which let an account read these Secrets only.
 
     Args:
-        secrets: (namespace, name).
-        subject: of the RoleBindings.
+        secrets: the namespace and name of each Secret.
+        subject: the account that the RoleBindings bind, as an RBAC subject.
     """
     names: dict[str, list[str]] = {}
     for namespace, name in sorted(set(secrets)):
@@ -147,12 +147,12 @@ def kubeconfig_roles(secrets: Iterable[tuple[str, str]], subject: Mapping[str, s
 def in_use(
     rights: Iterable[Right], kinds: Iterable[tuple[str, str]], secrets: Iterable[tuple[str, str]]
 ) -> list[Right]:
-    """Return the rights on the kinds and Secrets in use only, since a site may have granted no others.
+    """Narrow wildcard permissions to the kinds and Secrets in use, since a site may have granted no others.
 
     Args:
-        rights: those to narrow; they may cover EVERY_KIND, or all Secrets.
-        kinds: (group, plural).
-        secrets: (namespace, name).
+        rights: the permissions to narrow; they may cover EVERY_KIND, or all Secrets.
+        kinds: the group and plural name of each kind in use.
+        secrets: the namespace and name of each Secret in use.
     """
     plurals = sorted(set(kinds))
     names = sorted(set(secrets))
@@ -170,7 +170,10 @@ def in_use(
 
 
 def denials(denied: Iterable[Right]) -> tuple[tuple[str, str], ...]:
-    """Return the denied verbs of each resource, with the loss if they are optional, and the rule to grant."""
+    """Return a message and a fix for each resource on which permissions are denied.
+
+    The message names the verbs, and what is lost if they are optional. The fix names the rule to grant.
+    """
     grouped: dict[Right, list[str]] = {}
     for right in denied:
         grouped.setdefault(attrs.evolve(right, verb=""), []).append(right.verb)

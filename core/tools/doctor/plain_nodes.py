@@ -44,7 +44,10 @@ class _Desk(NamedTuple):
 def daemon_sets(
     found: Iterable[Object], nodes: Sequence[Object], subject: str, machines: Iterable[MachineView] = ()
 ) -> list[CheckResult]:
-    """Check the DaemonSets of a cluster against its `nodes` that `machines` lend."""
+    """Warn of DaemonSets that our taints keep off lent Nodes, that reboot them, or whose rollout can stall.
+
+    `found` are the DaemonSets of a cluster, and `nodes` are its Nodes that `machines` lend.
+    """
     specs = {machine.intent.node_name: machine.spec for machine in machines}
     desks = [_desk(node, specs.get(name_of(node))) for node in nodes]
     there: list[Object] = []
@@ -77,9 +80,10 @@ def is_agent(daemon_set: Object) -> bool:
 
 
 def own_pods(pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool = True) -> list[CheckResult]:
-    """Find pods of the controller and the providers on Nodes that consent. An affinity moves no pod.
+    """Return a warning for each pod of the controller or the providers on a Node that consents to be lent.
 
-    They are `movable` if another Node takes them. Otherwise their deletion would stop 5-Spot.
+    A node affinity does not move a pod that runs there already. `movable` says that another Node would take
+    the pods; otherwise deleting them would stop 5-Spot.
     """
     first = "" if movable else "first let another Node take it; then: "
     consenting = {node["metadata"]["name"] for node in nodes if CONSENT in labels_of(node)}
@@ -95,7 +99,10 @@ def own_pods(pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool =
 
 
 def agents(machines: Iterable[MachineView]) -> list[CheckResult]:
-    """Say where no fault tells about the agent: on a closed Node, and in the first minutes of a loan."""
+    """Report the plain Nodes whose node agent is not confirmed, although no condition shows a fault.
+
+    These are closed Nodes, and Nodes in the first minutes of a loan.
+    """
     watched = [each for each in machines if each.intent.node_name and each.spec and each.spec.has_agent]
     found = []
     closed = {each.intent.node_name: _agent_reason(each) for each in watched if not is_lent(each.status)}
@@ -119,6 +126,7 @@ def _agent_reason(machine: MachineView) -> str:
 
 
 def _desk(node: Object, spec: ScheduledMachineSpec | None) -> _Desk:
+    """Return the Node with its taints, split into those that 5-Spot sets or will set, and all others."""
     ours = {Barrier(CLOSED_TAINT)}
     if spec is not None:
         hard = (each for each in spec.node_taints if each.effect is not TaintEffect.PREFER_NO_SCHEDULE)
@@ -143,6 +151,7 @@ def _reboots(subject: str, name: str, add_on: Rebooter, nodes: Sequence[str]) ->
 
 
 def _kept_off(subject: str, keys: frozenset[str], names: Sequence[str], *, is_needed: bool) -> CheckResult:
+    """Return the warning for DaemonSets that do not tolerate our taints with these keys."""
     if lasting := keys - _PASSING:
         effect = f"select a lent Node, but get no new pod there, because of the taint {listed(lasting)}"
     elif CLOSED_TAINT in keys:
@@ -170,7 +179,11 @@ def _untolerated(daemon_set: Object, taints: Iterable[Barrier]) -> set[str]:
 
 
 def _belongs_on(daemon_set: Object, desk: _Desk) -> bool:
-    """Whether a DaemonSet would run on a Node without 5-Spot. A misscheduled pod may predate a taint."""
+    """Whether a DaemonSet would run on this Node if 5-Spot set no taints.
+
+    If the DaemonSet has misscheduled pods, foreign taints are ignored too: its pod may be older than they
+    are.
+    """
     admitted = _is_misscheduled(daemon_set) or not _untolerated(daemon_set, desk.foreign)
     return admitted and selects(_pod(daemon_set), desk.node)
 
@@ -180,7 +193,10 @@ def _is_misscheduled(daemon_set: Object) -> bool:
 
 
 def _rolls_one_by_one(daemon_set: Object) -> bool:
-    """Whether one pod that cannot start uses up the budget of a rollout. Kubernetes rounds percentages up."""
+    """Whether one pod that cannot start would stall a rolling update of the DaemonSet.
+
+    That is so if maxUnavailable and maxSurge are at most 1. Kubernetes rounds percentages up.
+    """
     strategy = daemon_set["spec"]["updateStrategy"]
     pods = daemon_set.get("status", {}).get("desiredNumberScheduled", 0)
     budgets = (

@@ -23,7 +23,7 @@ class Barrier(NamedTuple):
 
 
 def barriers(node: Object) -> list[Barrier]:
-    """Return the taints that keep new pods off a Node, also when it is healthy."""
+    """Return the taints that keep new pods off a Node, except those that Kubernetes sets for its state."""
     return [
         Barrier(taint["key"], taint.get("value", ""), taint["effect"])
         for taint in node.get("spec", {}).get("taints", ())

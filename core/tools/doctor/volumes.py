@@ -1,4 +1,4 @@
-"""Find the PersistentVolumes that only lent Nodes can mount. Their pods have no other place."""
+"""Find the PersistentVolumes that only lent Nodes can mount. Their pods cannot run anywhere else."""
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final
@@ -20,7 +20,10 @@ _FIX: Final = (
 
 @attrs.frozen
 class TiedVolume:
-    """A volume, its claim as `namespace/name` or empty, and the Nodes that can mount it."""
+    """A PersistentVolume that only lent Nodes can mount: its name, its claim, and those Nodes.
+
+    `claim` is `namespace/name`, or empty if the volume has none.
+    """
 
     name: str
     claim: str
@@ -30,7 +33,7 @@ class TiedVolume:
 def tied_volumes(
     volumes: Iterable[Object], nodes: Sequence[Object], lent: Collection[str]
 ) -> list[TiedVolume]:
-    """Return the volumes whose node affinity allows only `lent` Nodes. `nodes` are all of the cluster."""
+    """Return the volumes whose node affinity allows only `lent` Nodes. `nodes` has all Nodes."""
     by_label: dict[tuple[str, str], list[Object]] = {}
     for node in nodes:
         for label in labels_of(node).items():
@@ -76,7 +79,10 @@ def _message(volume: TiedVolume) -> str:
 def _candidates(
     term: Object, nodes: Sequence[Object], by_label: Mapping[tuple[str, str], list[Object]]
 ) -> Sequence[Object]:
-    """Return the Nodes that may match a term. There may be thousands of volumes, and of Nodes."""
+    """Return the Nodes that may match a node selector term, looked up in an index of their labels.
+
+    This avoids testing thousands of volumes against thousands of Nodes.
+    """
     for each in term.get("matchExpressions", ()):
         if each["operator"] == "In":
             return [node for value in each["values"] for node in by_label.get((each["key"], value), ())]

@@ -1,6 +1,6 @@
-"""Which manifests of `5spot init --nodes` can be applied without a change to anything that the cluster has.
+"""Select the manifests of `5spot init --nodes` whose apply only adds objects, and changes no stored one.
 
-An object that the cluster has exactly so is printed again: `kubectl apply` fails on an empty input.
+An object that is stored unchanged is printed again, because `kubectl apply` fails on an empty input.
 New machines follow the cluster's schedule if it has another one of that name. A Node is left out if it has
 a machine already. A machine of another namespace does not count if the Node consents to this one. If the
 user may not list other namespaces, a Node that consents to another one is left out.
@@ -40,7 +40,9 @@ _INCOMPLETE: Final = warning(
 
 
 def addition(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> Output:
-    """Return the wanted manifests without those that change an object. `nodes` has each machine's Node.
+    """Return the wanted manifests without those that would change a stored object, with notes on them.
+
+    `nodes` has the Node of each wanted machine, in the same order.
 
     Raises:
         FivespotError: nothing is left, or a new provider would give other machines a schedule.
@@ -83,7 +85,7 @@ def addition(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> O
 def _machines(
     wanted: Output, nodes: Sequence[NodeView], existing: Existing, stored: Mapping[Key, Manifest]
 ) -> tuple[list[Manifest], dict[str, str]]:
-    """Return the machines to print, and by name why others are not."""
+    """Return the machines to print, and the reason for each one that is left out, by its name."""
     by_host = grouped((*existing.here, *(existing.elsewhere or ())), host_of)
     machines = []
     left_out = {}
@@ -108,7 +110,10 @@ def _followed(provider: Manifest) -> str:
 
 
 def _providers(wanted: Output, stored: Mapping[Key, Manifest]) -> tuple[list[Manifest], dict[Key, str]]:
-    """Return the providers to print, and why others are not. A composite that stays needs no new members."""
+    """Return the providers to print, and the reason for each one that differs from the stored one.
+
+    If the cluster keeps its own version of a composite, that composite's members are not printed.
+    """
     unvisited = {key_of(each): each for each in wanted.providers}
     due = list(references_of(wanted.machines[0]))
     printed = set()
@@ -127,7 +132,10 @@ def _providers(wanted: Output, stored: Mapping[Key, Manifest]) -> tuple[list[Man
 def _require_not_awaited(
     providers: Sequence[Manifest], machines: Sequence[Manifest], stored: Mapping[Key, Manifest]
 ) -> None:
-    """Refuse a new provider that a stored object names. Its machines would begin to follow it."""
+    """Raise FivespotError if a stored object refers to a provider that the output would create.
+
+    The machines behind that reference would begin to follow the new provider.
+    """
     printed = {key_of(each) for each in (*providers, *machines)}
     new = printed - stored.keys()
     for key, each in stored.items():
@@ -177,5 +185,6 @@ def _lent_by(machine: Manifest, node: NodeView, naming: Sequence[Manifest], *, a
 
 
 def _cluster(machine: Manifest) -> tuple[str, str] | None:
+    """Return namespace and name of the machine's kubeconfig Secret; None for the controller's own cluster."""
     secret = value_at(machine, "spec", "kubeconfigSecretRef", "name")
     return (machine["metadata"]["namespace"], secret) if secret else None

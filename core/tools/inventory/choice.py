@@ -17,15 +17,16 @@ _WORD: Final = re.compile(r"(?:node/)?([A-Za-z0-9](?:[A-Za-z0-9._-]*[A-Za-z0-9])
 
 
 def names_in(text: str) -> list[str]:
-    """Return the names between commas or blanks; none if the text has anything else."""
+    """Split the text into names at commas and blanks; return no names if any part is not a name."""
     words = [_WORD.fullmatch(word) for word in re.split(r"\s*,\s*|\s+", text.strip())]
     return [word[1] for word in words if word] if all(words) else []
 
 
 def chosen(texts: Sequence[str], labels: Mapping[str, Mapping[str, str]]) -> tuple[set[str], list[str]]:
-    """Return the names of the Nodes that the texts mean, and notes. `labels` has those of each Node.
+    """Return the names of the Nodes that the values of `--nodes` select, and notes.
 
-    Names add up. Of several selectors, the last counts, as for `kubectl -l`.
+    `labels` has the labels of each Node, by its name. All given names are selected, but of several label
+    selectors only the last counts, as for `kubectl -l`.
 
     Raises:
         FivespotError: no Node has one of the names, or the labels of the selector.
@@ -72,7 +73,7 @@ def _unknown(name: str, labels: Mapping[str, Collection[str]]) -> str:
 
 
 def similar_node(name: str, nodes: Collection[str]) -> str:
-    """Return a question with the Node that an unknown name may mean; else some names of Nodes."""
+    """Return `did you mean NAME?` with the Node closest to an unknown name; else list some Nodes."""
     short = name.lower().partition(".")[0]
     near = [it for it in nodes if it.partition(".")[0] == short]
     near = near or difflib.get_close_matches(name.lower(), nodes, n=1)

@@ -130,7 +130,10 @@ def label_pairs(text: str) -> dict[str, str]:
 
 @attrs.frozen
 class SheetColumn:
-    """The field that a column sets, and the reader of its cells. Its ValueError says what to write."""
+    """One column of a sheet: the manifest field that it sets, and the function that parses its cells.
+
+    `read` raises a ValueError whose message says what to write.
+    """
 
     field: str
     read: Callable[[str], Any]
@@ -154,8 +157,8 @@ class SheetKind:
     """The columns of the sheets for one way of lending.
 
     Attributes:
-        required: the headings of each required column, best first. NetBox, Active Directory and Snipe-IT
-            have their own.
+        required: the accepted headings of each required column, best first. NetBox, Active Directory and
+            Snipe-IT export their own headings.
         columns: all columns that are read.
     """
 

@@ -77,7 +77,10 @@ def differing_fields(manifest: Manifest, stored: Manifest) -> list[str]:
 
 
 def replaced_fields(manifest: Manifest, stored: Manifest) -> list[str]:
-    """Return the fields that an apply changes. It keeps those of a patch, such as a kill switch."""
+    """Return the fields of the stored object that an apply of the manifest would change.
+
+    An apply keeps the fields that a patch has set, such as a kill switch.
+    """
     # Flux and Helm leave no record of their manifest. It may have had any field but the switches.
     last = last_applied(stored) or {
         "spec": {key: value for key, value in (stored.get("spec") or {}).items() if key not in SWITCHES}
@@ -111,7 +114,7 @@ def references_of(body: Manifest) -> Iterator[Key]:
 
 
 def full_spec(body: Manifest) -> Manifest:
-    """Return the spec in one spelling, whether or not a server has added its defaults."""
+    """Return the spec in a canonical form, which is the same with and without the server's defaults."""
     kind = kind_of(body["apiVersion"], body["kind"])
     spec = body.get("spec") or {}
     if kind is None:
@@ -128,7 +131,7 @@ def _texts(body: object, field: str) -> Mapping[str, str]:
 
 
 def key_of(body: Manifest) -> Key:
-    """Return what identifies an object in its namespace."""
+    """Return kind and name, which identify an object in its namespace."""
     return body["kind"], body["metadata"]["name"]
 
 

@@ -41,7 +41,10 @@ _SWITCH: Final = "(en|dis)abled|active|lend|skip|excluded?|kill_?switch"
 
 
 def column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:
-    """Return notes that name each renamed and each ignored column. One that seems meant gets a warning."""
+    """Return notes that name each renamed and each ignored column of the sheet.
+
+    An ignored column gets a warning if its heading suggests that it was meant to have an effect.
+    """
     # A misspelt column becomes a label, so the note says which it is.
     notes = [
         f"{'' if column in COLUMNS else 'the label '}{column} is read from the column {heading}"

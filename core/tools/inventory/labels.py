@@ -41,7 +41,10 @@ def label_cells(row: SheetRow, label_columns: Sequence[str]) -> list[tuple[str, 
 
 
 def is_label(text: str) -> bool:
-    """Return whether a text becomes a label. `none` does, since it may be meant; `#N/A` does not."""
+    """Return whether a cell's text becomes a label value.
+
+    Placeholders such as `#N/A` do not. A plain word such as `none` does, since it may be meant as a value.
+    """
     return not is_placeholder(text) or (text.isascii() and text.isalpha())
 
 
@@ -51,7 +54,7 @@ def labels_of(row: SheetRow, label_columns: Sequence[str]) -> dict[str, str]:
 
 
 def inherited_columns(pattern: FleetPattern, rows: Sequence[SheetRow]) -> list[str]:
-    """Return the columns that are called like a label of the pattern."""
+    """Return the filled columns whose name is the key of one of the pattern's labels."""
     keys = pattern.machine["metadata"].get("labels", {})
     filled = filled_columns(rows).difference(COLUMNS)
     return sorted(name for name in filled if label_key(name) in keys)
@@ -60,11 +63,12 @@ def inherited_columns(pattern: FleetPattern, rows: Sequence[SheetRow]) -> list[s
 def without_own_labels(
     pattern: FleetPattern, rows: Sequence[SheetRow], label_columns: Sequence[str], keys: Collection[str]
 ) -> tuple[FleetPattern, list[str]]:
-    """Return the pattern with only the labels that hold for every host, and notes that name them.
+    """Return the pattern without the labels that describe only its own host, and notes on what is copied.
 
-    Such a label has one value in all machines of the file, and names no place or person, such as `floor`.
-    A column of its name replaces it, and an empty cell there gives no label. So does each Node for
-    the `keys` of `--label`.
+    A label stays if it has the same value in all machines of the file, and its key names no place or person,
+    as `floor` does. It is removed if the sheet has a column of that name: the column replaces it, and an
+    empty cell gives no label. The `keys` of `--label` are removed too, since each Node supplies its own
+    value.
     """
     of_sheet = {key for row in rows for key, _ in label_cells(row, label_columns)}.union(keys)
     columns = filled_columns(rows)
@@ -92,6 +96,7 @@ def without_own_labels(
 
 
 def _is_own(pattern: FleetPattern, path: Sequence[str], value: str, columns: Collection[str]) -> bool:
+    """Whether the label or annotation at `path` describes only the pattern's host, and must not be copied."""
     return (
         _NEVER_SHARED.fullmatch(path[-1]) is not None
         or column_name(path[-1].rpartition("/")[2]) in set(columns).difference(COLUMNS)

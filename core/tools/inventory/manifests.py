@@ -28,9 +28,10 @@ def manifests_of(
     programs: Sequence[str],
     allowed: AllowedGroups,
 ) -> tuple[list[Mapping[str, Any]], list[Problem]]:
-    """Return the providers of each namespace and then the machines; and the problems of the rows, by line.
+    """Return the manifests for a sheet, and the problems of its rows, sorted by line.
 
-    Each machine gets the `programs`, before those of its row.
+    The manifests are the providers of each namespace, followed by the machines. Each machine gets `programs`,
+    followed by the programs of its row.
     """
     rows = sheet.rows
     made = []
@@ -58,7 +59,7 @@ def manifests_of(
 
 
 def _values(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], list[tuple[str, str]]]:
-    """Return the value of each known column, and the remedies for refused ones."""
+    """Parse a row; return the value of each known column, and column and remedy for each refused cell."""
     values = {}
     refused = [
         (name, "it is empty; fill it in, or delete the row")
@@ -129,7 +130,7 @@ def _merged(rows: Sequence[SheetRow], label_columns: Sequence[str], file: str) -
 def _objections(
     made: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str, allowed: AllowedGroups
 ) -> Iterator[Problem]:
-    """Return lint's errors, and its warnings about the values of cells."""
+    """Lint the rows' machines, and yield the errors, and the warnings about cell values, as problems."""
     rows = {str(row.line): row for row, _ in made}
     documents = [Document(body, Origin(file=str(row.line))) for row, body in made]
     for finding in lint(Fleet.from_documents(documents, allowed=allowed)):
@@ -148,7 +149,7 @@ def _objections(
 def node_problems(
     rows: Sequence[SheetRow], nodes: Mapping[str, NodeView], lent: Collection[str], file: str
 ) -> Iterator[Problem]:
-    """Yield the valid rows whose Node the cluster lacks, or must not lend.
+    """Yield a problem for each valid row whose Node does not exist, or must not be lent.
 
     `lent` has the Nodes that have a machine. Such a Node may be missing while its host is installed again.
     """

@@ -1,4 +1,4 @@
-"""What `5spot init --nodes` says about the Nodes: their systems, the first drain, and the consent."""
+"""The notes of `5spot init` on plain Nodes: their operating systems, the first drain, and the consent."""
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, Final
@@ -48,9 +48,10 @@ def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
 def drain_notes(
     nodes: Sequence[NodeView], pods: Mapping[str, Sequence[PodView] | None], *, at_once: bool
 ) -> list[str]:
-    """Return what a drain evicts from the Nodes that are open. `pods` has those of some; None if unknown.
+    """Return notes on the pods that the first drain will evict from the open Nodes.
 
-    `at_once`: an open Node is drained also within its hours, because no agent has reported yet.
+    `pods` has the pods of some of these Nodes, by Node name; a value is None if they could not be read.
+    `at_once` says that an open Node is drained even within its hours, because no agent has reported yet.
     """
     if not nodes:
         return []
@@ -80,9 +81,10 @@ def drain_notes(
 
 
 def consent_notes(nodes: Sequence[NodeView], namespace: str, *, lent: Collection[str] = ()) -> list[str]:
-    """Return what the Nodes need. The last line is the command for the consent, unless all have given it.
+    """Return notes on what the Nodes need before they can be lent from `namespace`.
 
-    `lent` names the Nodes that have a machine already. If they have consented, they need nothing.
+    The last note is the command that sets the consent label, unless all Nodes have it. `lent` names the Nodes
+    that have a machine already; if they have consented, they need nothing.
     """
     nodes = [node for node in nodes if node.name not in lent or node.labels.get(CONSENT) != namespace]
     if not nodes:
@@ -109,7 +111,7 @@ def consent_notes(nodes: Sequence[NodeView], namespace: str, *, lent: Collection
 
 
 def unchecked_notes(names: Mapping[str, Sequence[str]]) -> list[str]:
-    """Return the notes for Nodes that could not be read. `names` has those of each namespace."""
+    """Return the notes for Nodes that could not be read. `names` has the Node names of each namespace."""
     return [
         warning("the names of the Nodes are not checked, and 5-Spot will evict the pods that run there"),
         _CONSENT_FOLLOWS,

@@ -27,10 +27,10 @@ def machine_name(node: str) -> str:
 
 
 def lendable(nodes: Sequence[NodeView]) -> tuple[list[NodeView], list[str]]:
-    """Return the Nodes that a machine may lend, by name, and a note for each other one.
+    """Return the Nodes that a machine may lend, sorted by name, and a warning for each other Node.
 
     Raises:
-        FivespotError: there is no such Node.
+        FivespotError: none of the Nodes may be lent.
     """
     ordered = sorted(nodes, key=lambda node: node.name)
     refused = [why for node in ordered if (why := why_never_lent(node))]
@@ -42,12 +42,15 @@ def lendable(nodes: Sequence[NodeView]) -> tuple[list[NodeView], list[str]]:
 
 
 def for_node(machine: Manifest, node: str) -> Manifest:
-    """Return the machine that lends this Node."""
+    """Return a copy of the machine's manifest that is named after this Node, and lends it."""
     return with_value(with_value(machine, "metadata.name", machine_name(node)), "spec.node.name", node)
 
 
 def node_manifests(nodes: Sequence[NodeView], pattern: FleetPattern, namespace: str) -> Output:
-    """Return the providers, and a machine for each Node. Each names its namespace, since the consent does."""
+    """Return the pattern's providers, and a machine for each Node, all with `namespace` set.
+
+    The namespace is explicit, because the consent label of a Node names it.
+    """
     machine = with_value(pattern.machine, "metadata.namespace", namespace)
     return Output(
         providers=[with_value(body, "metadata.namespace", namespace) for body in pattern.providers],
@@ -58,7 +61,7 @@ def node_manifests(nodes: Sequence[NodeView], pattern: FleetPattern, namespace: 
 def with_node_labels(
     machines: Sequence[Manifest], keys: Sequence[str], nodes: Mapping[str, Mapping[str, str]]
 ) -> tuple[list[Manifest], list[str]]:
-    """Return the machines with the labels of their Nodes that have these keys, and notes.
+    """Copy the labels `keys` from each Node to its machine; return the machines, and warnings.
 
     `nodes` has the labels of each Node.
 

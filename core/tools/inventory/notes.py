@@ -24,13 +24,13 @@ _USUAL_USER: Final = re.compile(r"[a-z_][a-z0-9_.@-]*(?<!\.)")
 
 
 def line_notes(sheet: Sheet) -> list[str]:
-    """Return a note for each reason why lines are no machines. It names all of these lines."""
+    """Return notes that list the lines of the sheet which gave no machine, one note for each reason."""
     notes = {why: f"no machine from {_lines(lines)}: {why.value}" for why, lines in sheet.left_out.items()}
     return [note if why is LeftOut.HEADER else warning(note) for why, note in notes.items()]
 
 
 def unprotected_notes(rows: Sequence[SheetRow], pattern: Mapping[str, Any]) -> list[str]:
-    """Return a warning for the valid rows whose machines watch for nothing that the owner does."""
+    """Return a warning for the valid rows whose machines have no program or trigger to give the host back."""
     lines = [row.line for row in rows if not program_entries(row.cells.get("programs", ""))]
     if not lines or agent_note(pattern):
         return []
@@ -44,7 +44,7 @@ def replacement_notes(
 ) -> list[str]:
     """Return a warning for each column whose valid cells replace a value that the user has asked for.
 
-    `options` has the option from which the pattern has the value of a column.
+    `options` maps a column to the option that gave the pattern its value, such as `--like`.
     """
     notes = []
     for name, option in options.items():
@@ -63,7 +63,7 @@ def replacement_notes(
 
 
 def _lines(numbers: Sequence[int]) -> str:
-    """Return `lines 2, 5-7` for 2, 5, 6 and 7."""
+    """Format sorted line numbers with ranges: `lines 2, 5-7` for 2, 5, 6 and 7."""
     known = set(numbers)
     firsts = (number for number in numbers if number - 1 not in known)
     lasts = (number for number in numbers if number + 1 not in known)
@@ -72,7 +72,10 @@ def _lines(numbers: Sequence[int]) -> str:
 
 
 def cell_notes(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> list[str]:
-    """Return one note for each kind of finding, with its first cases. The rows are valid."""
+    """Return notes on cells that were renamed or look wrong: one per topic, with its first cases.
+
+    The rows must be valid.
+    """
     cases: dict[str, dict[str, None]] = defaultdict(dict)
     findings = _renamed(rows), _labels(rows, label_columns), _doubtful(rows, label_columns), _programs(rows)
     for topic, case in chain(*findings):
@@ -81,7 +84,7 @@ def cell_notes(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> list[s
 
 
 def _with_cases(topic: str, cases: Sequence[str]) -> str:
-    """Return the topic with its first cases. It stays a warning if it is one."""
+    """Return a note with the topic and its first cases. If the topic is a warning, so is the note."""
     note = f"{topic}: {', '.join(cases[:_EXAMPLES])}"
     if len(cases) > _EXAMPLES:
         note += f" and {counted(len(cases) - _EXAMPLES, 'other')}"
@@ -125,6 +128,7 @@ def _labels(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[
 
 
 def _doubtful(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield topic and case for each label, SSH user or address that is accepted, but looks wrong."""
     for row in rows:
         for key, text in label_cells(row, label_columns):
             if re.fullmatch("[0-9]+[.,]0+", text):

@@ -23,10 +23,13 @@ _STATE: Final = {f"spec.{key}": usual for key, usual in SWITCHES.items()} | {f"{
 
 @attrs.frozen
 class FleetPattern:
-    """The manifest of one machine, those of the providers that it depends on, and the others of its file.
+    """The manifests that `5spot init` copies for each host.
 
-    The first provider is the one that the machine names. `summary` follows the number of machines in the
-    first note of `init`.
+    Attributes:
+        machine: the manifest of the machine that is copied.
+        providers: the providers that the machine depends on. The first is the one that it names.
+        others: the other machines of its file.
+        summary: the words that follow the number of machines in the first note of `init`.
     """
 
     machine: Mapping[str, Any]
@@ -48,7 +51,10 @@ class FleetPattern:
 
     @property
     def repeated(self) -> list[str]:
-        """The name and the address, if the spec has them in another field. Then every copy has them, too."""
+        """The machine's name and address, as far as other fields of its spec contain them.
+
+        Every copy would repeat these words, although they belong to one host.
+        """
         spec = str(with_value(self.machine, COLUMNS["address"].field, "")["spec"])
         return [
             word
@@ -58,7 +64,7 @@ class FleetPattern:
 
     @property
     def unshared(self) -> list[str]:
-        """The fields of the spec, but for the host, in which another machine of the file differs."""
+        """The fields of the spec, except those that name the host, in which the file's machines differ."""
         own, *others = map(_settings, (self.machine, *self.others))
         return sorted({path for one in others for path in own | one if own.get(path) != one.get(path)})
 
@@ -73,9 +79,9 @@ def _settings(machine: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def default_pattern(cluster: str | None, timezone: str) -> FleetPattern:
-    """Return a host that is lent from 19:00 to 07:00, and at weekends.
+    """Return the built-in pattern: a machine that is lent from 19:00 to 07:00, and at weekends.
 
-    It joins `cluster` through k0smotron. Without a cluster, it is a plain Node.
+    The machine joins `cluster` through k0smotron. Without a cluster, it lends a plain Node.
     """
     of_schedule = {"apiVersion": TIME_BASED.api_version, "kind": TIME_BASED.name}
     windows = [
@@ -136,7 +142,7 @@ def with_schedule_name(pattern: FleetPattern, name: str) -> FleetPattern:
 def pattern_in(
     documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str, *, for_nodes: bool | None
 ) -> FleetPattern:
-    """Return the first machine of valid documents, with those of its providers that they contain.
+    """Return the pattern in valid documents: their first machine, with the providers that they have for it.
 
     `for_nodes` says whether the copies lend plain Nodes. It is None if the options allow both ways.
 
@@ -179,9 +185,10 @@ def pattern_in(
 
 
 def without_state(pattern: FleetPattern) -> tuple[FleetPattern, list[str]]:
-    """Return the pattern without the present state of its host, and its fields that were in use.
+    """Remove the fields that hold one host's present state, such as `killSwitch`, from the pattern.
 
-    A default is dropped, too: an apply of `killSwitch: false` would undo a kill switch.
+    Return the new pattern, and the paths of the removed fields that did not have their default. A field with
+    its default is removed too: an apply of `killSwitch: false` would undo a kill switch.
     """
     machine = pattern.machine
     unusual = []
@@ -195,7 +202,11 @@ def without_state(pattern: FleetPattern) -> tuple[FleetPattern, list[str]]:
 
 
 def for_cluster(pattern: FleetPattern, cluster: str) -> FleetPattern:
-    """Return the pattern for a cluster. With another's kubeconfig, the Nodes would be sought there."""
+    """Return the pattern with `clusterName` set to `cluster`.
+
+    If that changes the name, `kubeconfigSecretRef` is removed: with the old kubeconfig, the controller would
+    look for the Nodes in the old cluster.
+    """
     spec = {**pattern.machine["spec"], "clusterName": cluster}
     if cluster != pattern.machine["spec"]["clusterName"]:
         spec.pop("kubeconfigSecretRef", None)
@@ -203,7 +214,7 @@ def for_cluster(pattern: FleetPattern, cluster: str) -> FleetPattern:
 
 
 def dropped_annotations(body: Mapping[str, Any]) -> set[str]:
-    """Return the keys of the annotations that a copy of an object lacks, but for kubectl's record."""
+    """Return the keys of the annotations that an object's copies lack, except kubectl's last-applied."""
     copied = _manifest(body)["metadata"].get("annotations", ())
     return set(body["metadata"].get("annotations") or ()) - {LAST_APPLIED, *copied}
 
@@ -238,7 +249,7 @@ def without(body: Mapping[str, Any], key: str, *below: str) -> dict[str, Any]:
 
 
 def list_at(body: Any, path: str) -> list[Any] | None:
-    """Return the list at a path, which is empty if it is missing; None if another value is in its way."""
+    """Return the list at a dotted path: empty if the path is missing, None if a value has the wrong type."""
     for key in path.split("."):
         if not isinstance(body, Mapping):
             return None

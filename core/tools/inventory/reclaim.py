@@ -17,7 +17,10 @@ _DURATION: Final = "whole seconds, at most 24h, such as 90s, 10m or 1h30m"
 
 
 def duration_text(span: timedelta) -> str:
-    """Return a duration as the API has it, in one unit: `90m`. Raise InvalidSpec if the API has none such."""
+    """Format a duration as the API does, in one unit: `90m`.
+
+    Raise InvalidSpec if it has a fraction of a second, or is longer than 24 hours.
+    """
     seconds = span.total_seconds()
     if seconds % 1 or seconds > LIMIT_SECONDS:
         raise InvalidSpec("", span, f"write {_DURATION}")
@@ -40,7 +43,10 @@ def rejoin_field(text: str) -> dict[str, str]:
 
 
 def with_reclaim(machine: Mapping[str, Any], fields: Mapping[str, Any]) -> dict[str, Any]:
-    """Return a manifest with these fields of `spec.reclaim`. One way to rejoin replaces the other."""
+    """Return the manifest with these fields set in `spec.reclaim`.
+
+    Setting `rejoin` or `rejoinAfter` removes the other one.
+    """
     replaced = _REJOIN_FIELDS if fields.keys() & _REJOIN_FIELDS else ()
     others = {key: value for key, value in _reclaim(machine).items() if key not in replaced}
     return with_value(machine, "spec.reclaim", {**others, **fields})
@@ -52,7 +58,10 @@ def waits_for_owner(machine: Mapping[str, Any]) -> bool:
 
 
 def agent_note(machine: Mapping[str, Any], *, has_programs: bool = False) -> str:
-    """Return what the node agent is needed for; empty if the machine has none, and gets no programs."""
+    """Return a note that the machine's programs or triggers need the node agent; empty if it has none.
+
+    `has_programs` says that the sheet adds programs to the machine.
+    """
     events = events_of(it for it in TRIGGERS if _reclaim(machine).get(it.field))
     if has_programs or machine["spec"].get("killIfCommands"):
         return f"{' and '.join(('programs', *events))} give a host back only if it runs the node agent"
@@ -60,7 +69,7 @@ def agent_note(machine: Mapping[str, Any], *, has_programs: bool = False) -> str
 
 
 def plain_node_notes(machine: Mapping[str, Any], *, has_programs: bool) -> list[str]:
-    """Return what the agent of a plain Node needs, and how its holds end; none without an agent."""
+    """Return notes on the node agent of a plain Node, and on how its holds end; none without an agent."""
     if not (note := agent_note(machine, has_programs=has_programs)):
         return []
     agent = f"{note}, which gets its settings from the machine; see docs/agent.md"
@@ -68,14 +77,14 @@ def plain_node_notes(machine: Mapping[str, Any], *, has_programs: bool) -> list[
 
 
 def owner_first_notes(machine: Mapping[str, Any]) -> list[str]:
-    """Return the step that `ownerFirst` needs on a host; none without the field."""
+    """Return a note on how to install the agent for `ownerFirst`; none if that field is not set."""
     if not _reclaim(machine).get("ownerFirst"):
         return []
     return ["for ownerFirst, an agent that you install by hand needs: 5spot-agent install --owner-first"]
 
 
 def _hold_notes(machine: Mapping[str, Any]) -> list[str]:
-    """Return what `awayFor` waits for, and which holds only a person ends."""
+    """Return notes on when a reclaimed machine is lent again, and on which holds only a person can end."""
     reclaim = _reclaim(machine)
     rejoins = any(reclaim.get(key) for key in _REJOIN_FIELDS)
     stays = f"stays out until `5spot reclaim release`, unless you add --rejoin {_NEXT_WINDOW}"

@@ -25,7 +25,9 @@ _PRESENT: Final = re.compile(rf"{_FLAG}=([\w=,.-]*)")
 
 
 def with_reservation(machine: Mapping[str, Any], sizes: Mapping[str, str]) -> Mapping[str, Any]:
-    """Return a valid manifest whose kubelet reserves these sizes, by resource. Other reservations stay.
+    """Return the valid manifest with `--system-reserved` added to its kubelet's flags.
+
+    `sizes` has the quantity for each resource. Reservations of other resources are kept.
 
     Raises:
         FivespotError: the place of the kubelet's flags is unknown.
@@ -50,12 +52,13 @@ def with_reservation(machine: Mapping[str, Any], sizes: Mapping[str, str]) -> Ma
 
 
 def _merged(present: object, sizes: Mapping[str, str]) -> str:
+    """Return the value of `--system-reserved`, `present`, with `sizes` added or replaced."""
     kept = [pair for pair in str(present or "").split(",") if pair and pair.partition("=")[0] not in sizes]
     return ",".join([*kept, *(f"{resource}={size}" for resource, size in sizes.items())])
 
 
 def _with_key(body: Any, path: str, sizes: Mapping[str, str]) -> Any:
-    """Return the mapping at a path with the flag; None if another value is in its way."""
+    """Return the mapping of kubelet flags at `path`, with the reservation; None if it is no mapping."""
     for key in path.split("."):
         if not isinstance(body := body.get(key) or {}, Mapping):
             return None
@@ -63,7 +66,10 @@ def _with_key(body: Any, path: str, sizes: Mapping[str, str]) -> Any:
 
 
 def _with_entry(kind: str, entries: list[Any], sizes: Mapping[str, str]) -> list[Any] | None:
-    """Return the list with the flag. Of repeated flags only the last counts, so that one is changed."""
+    """Return the list of kubelet flags with the reservation added; None if that cannot be done safely.
+
+    If the flag is repeated, only the last one counts, so that one is changed.
+    """
     for index, entry in reversed(list(enumerate(entries))):
         changed: object
         if isinstance(entry, Mapping) and entry.get("name") == _FLAG:

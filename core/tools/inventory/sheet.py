@@ -30,7 +30,10 @@ _NODE_NAME: Final = re.compile(r"[A-Za-z0-9][\w.-]*")
 
 
 class _RowTest(Protocol):
-    """Whether cells look like the row of a host. `is_ditto`: the first line has a quote without text."""
+    """A function that tests whether the cells of a line look like the row of a host.
+
+    `is_ditto` says that the record's first line has a cell with only a quote, which may be a ditto mark.
+    """
 
     def __call__(self, cells: Sequence[str], *, is_ditto: bool) -> bool: ...
 
@@ -40,7 +43,7 @@ class BadSheet(FivespotError):  # noqa: N818 - a fact about the file
 
 
 class LeftOut(enum.Enum):
-    """Why a line with text is no row."""
+    """The reason why a line that has text is not read as the row of a host."""
 
     TITLE = "above the header"
     HEADER = "the header again"
@@ -53,8 +56,8 @@ class SheetRow:
     """One row that is not blank.
 
     Attributes:
-        line: where it begins in the file, from 1.
-        cells: those with a value, by `column_name`.
+        line: the number of the row's first line in the file, from 1.
+        cells: the cells that have a value, by the `column_name` of their column.
         surplus: values to the right of the header's last cell.
     """
 
@@ -69,7 +72,7 @@ class Sheet:
 
     Attributes:
         sources: the heading of each column that was found under another name.
-        left_out: the numbers of lines, in order.
+        left_out: the numbers of the lines that are left out, in order, by the reason.
     """
 
     rows: list[SheetRow]
@@ -100,7 +103,7 @@ def filled_columns(rows: Iterable[SheetRow]) -> set[str]:
 
 
 def column_name(heading: str) -> str:
-    """Return one spelling for `SSH user`, `ssh-user` and `ssh_user`."""
+    """Normalise a heading, so that `SSH user`, `ssh-user` and `ssh_user` all become `ssh_user`."""
     return re.sub(r"[\s_-]+", "_", heading.strip(" #*:").lower())
 
 
@@ -171,7 +174,10 @@ def read_sheet(
 
 
 def _places(header: Sequence[str], sources: Mapping[str, str]) -> dict[str, int]:
-    """Return the index of each column. If another column has its name, it is called `owner (column 4)`."""
+    """Return the index of each column by its name.
+
+    A column whose name another one has taken is called like `owner (column 4)`.
+    """
     places = {name or f"column_{index + 1}": index for index, name in enumerate(header)}
     places |= {column: header.index(heading) for column, heading in sources.items()}
     taken = set(places.values())
@@ -184,10 +190,11 @@ def _is_comment(cell: str) -> bool:
 
 
 def _comment_columns(records: Sequence[_Record], places: Mapping[str, int]) -> set[int]:
-    """Return the columns in which a mark comments a row out: that of the name, and the first one.
+    """Return the indexes of the columns in which a comment mark, such as `#`, comments a row out.
 
-    In a first column of the user's own, the mark belongs to the values if all rows have it, or if each
-    filled cell is a number such as `#1042`.
+    These are the column of the name, and the first column. The first one is left out if it is no known column
+    and the mark is a part of its values: all rows have the mark, or each filled cell is a number such as
+    `#1042`.
     """
     is_own = all(places.get(column) != 0 for column in COLUMNS)
     cells = [record.cell(0) for record in records]
@@ -196,9 +203,10 @@ def _comment_columns(records: Sequence[_Record], places: Mapping[str, int]) -> s
 
 
 def _stray_quote(record: _Record, delimiter: str, width: int, is_host: _RowTest, *, is_no_host: bool) -> str:
-    """Return the remedy if two quotes, such as ditto marks, have joined rows or cells; else an empty text.
+    """Return an error message if two stray quotes, such as ditto marks, have joined rows or cells; else "".
 
-    The CSV is valid then. Rows are joined if several lines of the record look like rows without the quotes.
+    Such a file is valid CSV, so the parser reports nothing. Rows count as joined if several lines of the
+    record look like rows without the quotes.
     """
     if record.later_lines:
         is_ditto = re.search(f'(^|[{delimiter}]) *" *([{delimiter}]|$)', record.texts[0]) is not None

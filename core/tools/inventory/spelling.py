@@ -19,7 +19,9 @@ def is_placeholder(cell: str) -> bool:
 
 
 def as_label(text: str, marks: str = "._-") -> str:
-    """Return `Buro-2` for `Büro 2`. Only `marks` stay between letters and digits.
+    """Turn a text into a label value, such as `Büro 2` into `Buro-2`.
+
+    Of the characters between letters and digits, only those in `marks` are kept.
 
     A text that has markup, or would lose a letter or its minus sign, is unchanged: validation refuses it.
     """
@@ -32,7 +34,7 @@ def as_label(text: str, marks: str = "._-") -> str:
 
 
 def as_name(text: str) -> str:
-    """Return `desk-9` for `Desk 9` and `DESK_9`."""
+    """Turn a text into an object name, such as `Desk 9` or `DESK_9` into `desk-9`."""
     return as_label(text, ".-").lower()
 
 

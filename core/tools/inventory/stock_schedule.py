@@ -1,4 +1,4 @@
-"""The stock schedule of `5spot init` is only a default: it never replaces a schedule that the cluster has."""
+"""Keep the built-in (stock) schedule of `5spot init` from replacing a schedule that the cluster has."""
 
 from collections.abc import Sequence
 
@@ -25,7 +25,7 @@ from fivespot.core.tools.inventory.spelling import as_name
 
 @attrs.frozen(kw_only=True)
 class StockSchedule:
-    """What the options say about the stock schedule.
+    """Which options the user has given for the built-in (stock) schedule.
 
     Attributes:
         has_name: whether `--schedule` is given.
@@ -46,7 +46,7 @@ def with_stored_schedule(
 
     Args:
         wanted: the stock schedule and its machines, in one namespace.
-        stock: what the user has chosen.
+        stock: which options the user has given for the schedule.
         stored: the objects of that namespace.
         updated: the stored machines that the output replaces.
     """
@@ -86,9 +86,10 @@ def _renamed(wanted: Output, stock: StockSchedule, stored: Sequence[Manifest], o
 
 
 def _other_kind(name: str, namesakes: Sequence[Manifest], stored: Sequence[Manifest]) -> Manifest | None:
-    """Return the reference that `--schedule` means; None if it means a TimeBasedSpotSchedule.
+    """Return a reference to the stored schedule `name` if it is no TimeBasedSpotSchedule; else None.
 
-    The first stored machine that follows a schedule of that name decides. It may name another program's kind.
+    If the first stored machine that follows a schedule of that name has another kind, its reference is
+    returned. That may be a third party's kind.
     """
     references = (value_at(it, "spec", "schedule") or {} for it in stored if it["kind"] == MACHINE_KIND)
     followed = next((it for it in references if it.get("name") == name), None)

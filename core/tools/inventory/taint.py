@@ -77,7 +77,10 @@ def taint_notes(machine: Mapping[str, Any]) -> list[str]:
 
 
 def _k0s_arguments(arguments: list[Any]) -> list[Any]:
-    """Add the taint to a flag's list, which has commas. The kubelet's own flag replaces `--taints` of k0s."""
+    """Return the arguments of a k0s worker with the taint added, to an existing flag's list if possible.
+
+    The kubelet's `--register-with-taints` is tried first, because it replaces `--taints` of k0s.
+    """
     for flag in (_KUBELET_FLAG, "taints"):
         for index, argument in enumerate(arguments):
             if isinstance(argument, str) and (found := re.search(rf"--{flag}[= ][\"']?(?=\w)", argument)):

@@ -1,4 +1,4 @@
-"""All manifests of a fleet, with warnings of what their apply replaces or duplicates in the cluster."""
+"""Prepare all manifests of a fleet, and warn of what their apply replaces or duplicates in the cluster."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
@@ -38,13 +38,17 @@ def update(
     default: str,
     stock: StockSchedule | None,
 ) -> Output:
-    """Return each machine in its order, and the providers of each namespace.
+    """Return all manifests to print, with notes on what their apply changes in the cluster.
+
+    The machines keep their order, and each namespace gets its providers.
 
     Args:
         manifests: the providers and the machines.
-        existing: by the namespace that the manifests name. One that is missing counts as empty.
+        existing: the stored objects, by the namespace that the manifests name. A missing namespace counts as
+            empty.
         default: the namespace of the manifests that name none. They are returned without it.
-        stock: None if the providers are the user's own, which do replace those of the cluster.
+        stock: the options for the built-in schedule; None if the providers are the user's own, which do
+            replace those of the cluster.
     """
     providers: list[Manifest] = []
     machines: list[Manifest] = []
@@ -100,7 +104,7 @@ def _effects(wanted: Output, existing: Existing) -> Iterator[str]:
 
 
 def _moves(printed: Mapping[Key, Manifest], machines: Sequence[Manifest]) -> Iterator[str]:
-    """Yield which stored machines get another schedule."""
+    """Yield a warning for the stored machines that would follow another schedule after the apply."""
     for (kind, name), followers in grouped(machines, lambda it: next(references_of(it))).items():
         if moved := [it for it in followers if (kind, name) not in references_of(printed[key_of(it)])]:
             text = f"{_named(moved)} would no longer follow {kind} {name}"
@@ -109,7 +113,7 @@ def _moves(printed: Mapping[Key, Manifest], machines: Sequence[Manifest]) -> Ite
 
 
 def _named(objects: Sequence[Manifest]) -> str:
-    """Return `ScheduledMachine a/desk-1, a/desk-2`."""
+    """Name objects by kind, as in `ScheduledMachine a/desk-1, a/desk-2`."""
     by_kind = grouped(objects, lambda it: it["kind"])
     return " and ".join(f"{kind} {listed([*map(name_of, same)], NAMED)}" for kind, same in by_kind.items())
 

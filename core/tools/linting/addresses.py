@@ -1,4 +1,4 @@
-"""Addresses at which no other computer can log in to a host."""
+"""Recognise addresses at which no other computer can reach a host, such as loopback or multicast ones."""
 
 import ipaddress
 import re
@@ -32,7 +32,7 @@ _NETWORKS: Final = {
 
 
 def unusable_kind(address: str) -> str:
-    """Return what an address is instead of a host's, such as `a loopback address`; else an empty text."""
+    """Return why an address cannot be that of a host, such as `a loopback address`; empty if it can."""
     text = address.strip().strip("[]").lower().removesuffix(".")
     if kind := next((kind for kind, name in _NAMES.items() if name.fullmatch(text)), ""):
         return kind

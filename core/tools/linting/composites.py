@@ -19,7 +19,10 @@ _AHEAD: Final = timedelta(days=7)
 def composite_pitfalls(
     fleet: Fleet, providers: Providers, at: datetime | None
 ) -> Iterator[tuple[Provider, str, str]]:
-    """Yield composite, field and advice. Without `at`, gaps are not searched."""
+    """Yield composite, field and advice for each composite that never has an answer, or has a short gap.
+
+    Gaps are searched only in the week after `at`, and not at all without `at`.
+    """
     used = {machine.provider_key for machine in fleet.machines}
     for provider in fleet.providers:
         logic = providers[provider.key].logic

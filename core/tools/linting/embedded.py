@@ -29,7 +29,7 @@ class Pitfall:
 
 
 def pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
-    """Find what keeps the host from joining, or from returning to its owner as it was."""
+    """Yield the settings that keep the host from joining, or from returning to its owner as it was."""
     infrastructure = spec.infrastructure_spec
     if infrastructure.kind in _ERASE_DISK:
         yield Pitfall(

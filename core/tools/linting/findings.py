@@ -40,7 +40,11 @@ from fivespot.core.values import TextEnum, short_repr
 
 
 class Level(TextEnum):
-    """Admission refuses an error. It accepts a warning, which may surprise. A note explains a value."""
+    """The severity of a finding.
+
+    An error is refused by admission. A warning is accepted, but its effect may surprise. A note explains a
+    value.
+    """
 
     ERROR = "error"
     WARNING = "warning"
@@ -67,7 +71,7 @@ class Finding:
     Attributes:
         level: how bad it is.
         file: path as given or found; empty for documents that came from no file.
-        line: from 1; 0 if unknown.
+        line: the line number, from 1; 0 if unknown.
         object: kind, namespace and name.
         field: path of the field, such as `spec.windows[0].start`.
         value: the value of the field, None if it is missing.
@@ -85,7 +89,10 @@ class Finding:
     __repr__ = short_repr()
 
     def concerns(self, namespace: str | None) -> bool:
-        """Whether the finding may be about this namespace. That of a broken document is unknown."""
+        """Whether the finding may be about this namespace; None stands for all namespaces.
+
+        It is true if the finding's own namespace is unknown, as for a broken document.
+        """
         require("namespace", namespace, str | None, "a name or None")
         return namespace is None or "/" not in self.object or f" {namespace}/" in self.object
 
@@ -108,7 +115,8 @@ def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
 
     Args:
         fleet: machines, providers, and the problems of refused documents.
-        at: dates before this aware instant are past; without it no finding depends on the present.
+        at: the current time, with a time zone; dates before it are past. Without it, no finding depends on
+            the present.
 
     Raises:
         TypeError: `at` is naive.
@@ -208,6 +216,7 @@ def _programs(fleet: Fleet) -> Iterator[Finding]:
 
 
 def _references(fleet: Fleet) -> Iterator[Finding]:
+    """Yield a warning for each reference to a provider that is missing, or that abstains after `until`."""
     providers = {provider.key: provider for provider in fleet.providers}
     refused = {problem.object for problem in fleet.problems}
 
@@ -301,6 +310,7 @@ def _switches(fleet: Fleet) -> Iterator[Finding]:
 
 
 def _missing(key: tuple[str, str, str], providers: Iterable[tuple[str, str, str]]) -> str:
+    """Return the message for a provider that is not in the files, with a hint at a similar one."""
     kind, namespace, name = key
     text = (
         f"{kind} {name} is not in these files for namespace {namespace}; until it exists, "

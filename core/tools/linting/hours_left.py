@@ -18,7 +18,7 @@ from fivespot.core.tools.simulation.schedules import Providers
 def unknown_hours(
     fleet: Fleet, providers: Providers, at: datetime | None
 ) -> Iterator[tuple[Machine, str, str]]:
-    """Yield machine, value and advice, if the label `hours-left` can be missing or too high."""
+    """Yield machine, `spec.notice` and advice wherever the label `hours-left` can be missing or too high."""
 
     @functools.cache
     def advice(namespace: str, reference: ScheduleReference) -> str | None:
@@ -41,7 +41,7 @@ def _advice(top: ScheduleReference, members: Members, at: datetime | None) -> st
 
     @functools.cache
     def announces_end(reference: ScheduleReference, *, active: bool) -> bool:
-        """Return whether a schedule by the clock ends each such answer."""
+        """Return whether a time-based schedule ends each period in which this provider answers `active`."""
         logic = members.logic(reference)
         if not isinstance(logic, Composite):
             return isinstance(logic, Timed) and (at is None or logic.schedule.next_transition(at) is not None)

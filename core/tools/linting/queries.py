@@ -1,4 +1,4 @@
-"""PromQL comparisons without `bool`. They keep the value of each series that passes, and drop the others."""
+"""Find PromQL comparisons without `bool`, which filter series instead of returning 1 or 0."""
 
 import re
 from typing import Final
@@ -14,7 +14,7 @@ _FALLBACK: Final = re.compile(r"\bor\b[^<>=]*$")
 
 
 def query_advice(query: str, *, hold_if_empty: bool) -> str | None:
-    """Return why a query does not give the answer that it seems to give, and the remedy; None if it does."""
+    """Return a warning if a comparison without `bool` makes the query answer wrongly; else None."""
     code = _NOT_CODE.sub(" ", query)
     if hold_if_empty and (match := _FILTER.search(code)) and not _FALLBACK.search(code):
         operator = match[1]
@@ -48,7 +48,10 @@ def comparison_that_keeps_zero(query: str) -> str | None:
 
 
 def _without_counts(code: str) -> str:
-    """Drop the arguments of functions that ignore values. There, `bool` would change the count."""
+    """Return the PromQL without the arguments of functions such as `count`, which ignore sample values.
+
+    A comparison in them is right as it is: `bool` would change the count.
+    """
     kept = ""
     depth = 0
     for part in re.split("([()])", code):

@@ -1,4 +1,4 @@
-"""The findings of `lint` for people: one that many objects have is printed once."""
+"""Format the findings of `lint` as text. A finding that many objects share is printed once."""
 
 from collections.abc import Iterator, Sequence
 

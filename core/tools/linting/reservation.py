@@ -1,4 +1,7 @@
-"""A desk needs `ownerFirst` or a reservation. If memory runs out, the kernel prefers pods to its owner."""
+"""Check that a desk has `ownerFirst` or a memory reservation for its owner.
+
+Otherwise, when memory runs out, the kernel kills the owner's programs before the pods.
+"""
 
 import re
 from typing import Final
@@ -12,24 +15,27 @@ _RESERVED: Final = (
 
 
 def reserves(bootstrap: object, resource: str) -> bool:
-    """Return whether any field keeps a resource from the pods: as a flag of the kubelet, or in its file."""
+    """Return whether a bootstrap spec reserves this resource, by a flag or a config file of the kubelet."""
     return re.search(_RESERVED.format(resource), str(bootstrap).replace("\\n", " ")) is not None
 
 
 def reserves_memory(bootstrap: object) -> bool:
-    """Return whether any field keeps memory from the pods."""
+    """Return whether a bootstrap spec reserves memory, so that pods cannot take all of it."""
     return reserves(bootstrap, "memory")
 
 
 def load_advice(spec: ScheduledMachineSpec) -> str:
-    """Return the warning for a machine whose pods can hide the load of its owner; empty for all others."""
+    """Return a warning if the machine has `onLoad` without `ownerFirst`; else "".
+
+    Busy pods can then keep the owner's programs below the limit of the load.
+    """
     if spec.reclaim is None or spec.reclaim.on_load is None or spec.reclaim.owner_first:
         return ""
     return "beside busy pods, the owner's programs may never get this many cores; set spec.reclaim.ownerFirst"
 
 
 def memory_advice(spec: ScheduledMachineSpec) -> str:
-    """Return the note for a machine that has an owner and no protection; empty for all others.
+    """Return a note if a machine accepts reclaims, but has neither `ownerFirst` nor reserved memory; else "".
 
     A reservation in a worker profile of k0s, or in a file on the host, is not seen.
     """

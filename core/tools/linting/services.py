@@ -13,7 +13,7 @@ _SERVICES: Final = {
 
 
 def service_advice(entry: str) -> str:
-    """Return the note for an entry that usual services match; empty for any other."""
+    """Return a note if an entry of `killIfCommands` also matches common system services; else ""."""
     pattern = read_entry(entry)
     text = pattern.text.lower() if pattern.ignore_case else pattern.text
     for names, services in _SERVICES.items():

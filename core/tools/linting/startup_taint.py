@@ -1,4 +1,7 @@
-"""With `spec.reclaim.requireAgent`, the kubelet must register with a taint: ours would race the scheduler."""
+"""Check that the kubelet of a machine with `spec.reclaim.requireAgent` registers with the start-up taint.
+
+If only the controller set that taint, the scheduler could place pods first.
+"""
 
 import re
 from collections.abc import Iterator
@@ -23,7 +26,7 @@ _ENTRIES: Final = {
 
 
 def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
-    """Find a machine that requires its agent, and whose bootstrap object lacks the taint."""
+    """Yield a pitfall if the machine has `requireAgent`, but its bootstrap spec lacks the start-up taint."""
     bootstrap = spec.bootstrap_spec.spec
     kind = spec.bootstrap_spec.kind
     if spec.reclaim is not None and spec.reclaim.require_agent and not has_taint(bootstrap, AGENT_TAINT):
@@ -39,7 +42,10 @@ def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
 
 
 def closed_taint_advice(spec: ScheduledMachineSpec) -> str:
-    """Return the note for a plain Node that requires its agent. The controller taints it before it opens."""
+    """Return a note if a plain Node has `requireAgent`: its kubelet should register as closed; else "".
+
+    It needs no start-up taint, because the controller sets that taint before it opens the Node.
+    """
     if spec.node is None or spec.reclaim is None or not spec.reclaim.require_agent:
         return ""
     return (
@@ -49,9 +55,10 @@ def closed_taint_advice(spec: ScheduledMachineSpec) -> str:
 
 
 def has_taint(spec: object, key: str, value: str | None = None) -> bool:
-    """Return whether any field has a NoSchedule taint: as an object, in a flag, or in a file.
+    """Return whether any field of `spec` has this NoSchedule taint: as an object, in a flag, or in a file.
 
-    Providers have many ways. `value` is None for any value; in a file, it is not compared.
+    All fields are searched, because each bootstrap provider has its own way to set taints. `value` is None to
+    accept any value. In a file, the value is not compared.
     """
     valued = r"(=[\w.-]*)?" if value is None else f"={re.escape(value)}"
     as_flag = rf"(?<![\w.-]){re.escape(key)}{valued}:NoSchedule(?![\w-])"

@@ -14,11 +14,17 @@ from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
 def timing_pitfalls(
     fleet: Fleet, providers: Providers, at: datetime | None
 ) -> Iterator[tuple[Machine, str, str, str]]:
-    """Yield machine, field, value and advice. Without `at`, windows are not examined."""
+    """Yield machine, field, value and advice for each `notice` or `rejoin` that its schedule defeats.
+
+    The lengths of the windows after `at` are checked; without `at`, they are not.
+    """
 
     @functools.cache
     def too_short(key: ProviderKey, needed: timedelta, *, active: bool) -> timedelta | None:
-        """Return the longest coming window or gap; None if one lasts as long as needed, or may."""
+        """Return the length of the longest coming window (if `active`) or gap, if all are below `needed`.
+
+        Return None if one of them is long enough, or may be.
+        """
         lengths = []
         for period in periods(providers, key, at) if at is not None else ():
             lengths.append(period.length if period.active is active else timedelta())

@@ -25,7 +25,7 @@ class SimulatedOwner:
     """The person at a host, who unlocks its desktop and runs a listed program.
 
     Attributes:
-        presences: the ids of those that have not ended. They may overlap.
+        presences: the ids of the owner's scripted visits that have not ended. They may overlap.
         arrived_at, left_at: the last start and the last end of a presence; None for long ago.
     """
 
@@ -34,7 +34,7 @@ class SimulatedOwner:
     left_at: datetime | None = None
 
     def with_presence(self, presence: int, now: datetime, *, present: bool) -> "SimulatedOwner":
-        """Return the owner after the start or the end of a presence. Repeating that changes nothing."""
+        """Return the owner after the presence with this id has begun or ended. The call is idempotent."""
         if present == (presence in self.presences):
             return self
         if present:
@@ -42,7 +42,7 @@ class SimulatedOwner:
         return attrs.evolve(self, presences=self.presences - {presence}, left_at=now)
 
     def away_at(self, node: NodeView | None, now: datetime) -> datetime | None:
-        """Return when the absence reaches the Node's `awayFor`; None unless that is still to come."""
+        """Return when the owner will have been away for the Node's `awayFor`; None unless that is ahead."""
         if self.presences or self.left_at is None or node is None:
             return None
         needed = keys.AWAY_FOR.on(node)
@@ -60,10 +60,12 @@ ALWAYS_AWAY: Final = SimulatedOwner()
 def agent_writes(
     config: AgentConfigView, node: NodeView, owner: SimulatedOwner, now: datetime
 ) -> dict[str, str]:
-    """Return the annotations that a healthy agent writes now. Its heartbeat needs no renewal.
+    """Return the annotations that a healthy node agent would write on its Node now.
+
+    The heartbeat is written only when its content changes: a simulation needs no renewal.
 
     Raises:
-        InvalidConfig: an agent would refuse the list.
+        InvalidConfig: an agent would refuse the configuration.
     """
     if config.node_uid != node.uid:
         return {}
@@ -88,7 +90,10 @@ def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwn
 
 
 def _heartbeat(config: AgentConfigView, node: NodeView, *, away: bool) -> Heartbeat | None:
-    """Return None while the agent rests. `away`: the owner has been away for `spec.reclaim.awayFor`."""
+    """Return the heartbeat that the agent would write; None on a closed Node without `wanted-until`.
+
+    `away` says that the owner has been away for `spec.reclaim.awayFor`.
+    """
     asked = WANTED_UNTIL in node.annotations
     if is_closed(node) and not asked:
         return None

@@ -48,7 +48,7 @@ def as_json(run: Run) -> Mapping[str, Any]:
 
 
 def story_as_json(story: MachineStory) -> dict[str, Any]:
-    """Return one entry of `machines`."""
+    """Return one machine's simulated history, as an entry of `machines` in the JSON output."""
     given = [{"at": format_instant(it.at), "leavesAt": format_instant(it.leaves_at)} for it in story.notices]
     return {
         "namespace": story.namespace,

@@ -14,9 +14,9 @@ class Delays:
     """The delays of Cluster API and its infrastructure provider.
 
     Attributes:
-        provision: from the Machine's creation until its host is set up and its Node appears.
-        join: from the Node's appearance until it is Ready.
-        remove: from the Machine's deletion until it, its host's objects and its Node are gone.
+        provision: the time from the Machine's creation until its host is set up and its Node appears.
+        join: the time from the Node's appearance until it is Ready.
+        remove: the time from the Machine's deletion until it, its host's objects and its Node are gone.
     """
 
     provision: timedelta = timedelta(seconds=60)

@@ -15,8 +15,8 @@ class Deviation:
     """A machine was in another phase than in the simulation.
 
     Attributes:
-        since: the first instant at which that is sure.
-        found: None if it had no phase yet.
+        since: the first instant at which the deviation is certain.
+        found: the phase that the machine had; None if it had none yet.
     """
 
     machine: str
@@ -42,7 +42,8 @@ def deviations(
     Args:
         run: the simulation.
         seen: the phases of each machine, `namespace/name`, with the instants at which they began, in order.
-        settled: do not compare earlier phases. A simulation begins with machines that have joined long ago.
+        settled: the instant from which phases are compared. A simulation begins with machines that have
+            joined long ago.
         tolerance: how much earlier or later than in the simulation a phase may begin.
     """
     found = []

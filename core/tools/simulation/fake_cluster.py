@@ -283,6 +283,7 @@ def cluster_from_status(machine: MachineView, cluster: ClusterView | None, now: 
 
 
 def _concerns_agent(action: act.Action) -> bool:
+    """Whether the action changes something that the simulated node agent reacts to."""
     if isinstance(action, act.SetLabels):
         return AWAKE_UNTIL in action.labels
     return isinstance(action, act.ChangeNode | act.WriteAgentConfig)

@@ -1,4 +1,4 @@
-"""The ports of the reconcile on a cluster in memory. No method waits, so they need no event loop."""
+"""In-memory implementations of the reconciler's ports. No method suspends, so they need no event loop."""
 
 from collections.abc import Coroutine, Sequence
 from datetime import UTC, datetime, timedelta
@@ -23,7 +23,10 @@ T = TypeVar("T")
 
 
 def complete(step: Coroutine[Any, Any, T]) -> T:
-    """Return the result of a step of a Reconciler on these ports."""
+    """Run a coroutine of a Reconciler on these ports without an event loop, and return its result.
+
+    Raise RuntimeError if the coroutine suspends.
+    """
     try:
         step.send(None)
     except StopIteration as end:
@@ -37,7 +40,8 @@ class FakePorts:
     """The clock, the Observer, the Performer and the StatusWriter of one machine at the instant `at`.
 
     Attributes:
-        origin: of the monotonic clock. Within 100 years of it, its readings are exact to a microsecond.
+        origin: the instant at which the monotonic clock reads 0. Within 100 years of it, the readings are
+            exact to a microsecond.
         stored: each decision whose status was written.
         performed: each action that has changed something.
     """
@@ -69,7 +73,7 @@ class FakePorts:
         return (self.at - self.origin).total_seconds()
 
     def instant(self, when: datetime | float) -> datetime:
-        """Return a time of a `Result` as an instant."""
+        """Convert a requeue time of a `Result`, which may be a monotonic reading, to an instant."""
         return when if isinstance(when, datetime) else later(self.origin, timedelta(seconds=when))
 
     def follow(self, machine: MachineView, memory: Memory) -> bool:
@@ -82,7 +86,10 @@ class FakePorts:
         return confirmed(obs, {part: self.read(obs, part) for part in parts})
 
     def read(self, obs: Observation, part: Part) -> Known[Any]:
-        """Return one part as a live read finds it. No read is stale, and every dry run passes."""
+        """Return one part of the observation as a live read would find it.
+
+        No read is stale here, and every dry run passes.
+        """
         if part is Part.SPEC_CHECK:
             return Present(result_of(obs.machine, (), self.at))
         seen: Known[Any] | None = getattr(obs, part.value)
@@ -96,7 +103,7 @@ class FakePorts:
         return outcome
 
     def attempt(self, action: Action, outcome: Outcome) -> Exception | None:
-        """Perform one action, and return its error as `Outcome.add` takes it. None fails here."""
+        """Perform one action. Return its error for `Outcome.add`: always None, since no action fails here."""
         if self.fake.perform(action, self.at):
             self.performed.append(action)
         return None

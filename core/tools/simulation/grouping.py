@@ -1,7 +1,8 @@
-"""Group the machines that have the same future, so that one representative is simulated for each group.
+"""Group the machines that will behave alike, so that only one representative of each group is simulated.
 
 A representative has placeholders for all that tells the members apart in a message: names, host, Node and
-stored message. Machines with one host take turns, so hosts are compared, each with all its machines.
+stored message. Machines with the same host take turns on it. So whole hosts are compared, each with all its
+machines.
 """
 
 import re
@@ -63,9 +64,9 @@ class Member:
     """A machine of a group.
 
     Attributes:
-        words: its text for each placeholder but MESSAGE.
+        words: the machine's own value for each placeholder, except MESSAGE.
         message: its stored message, with placeholders.
-        reason: of its stored condition Ready. The representative may lack it.
+        reason: the reason of its stored condition Ready. The representative may lack that condition.
     """
 
     machine: Machine
@@ -79,7 +80,7 @@ class MachineGroup:
     """Machines with the same future, and the representative that is simulated for them.
 
     Attributes:
-        events: of the script, for the representative: those of the member that has them first.
+        events: the script's events for the representative: those of the member whose events are earliest.
         shares_host: whether another machine has its host, or may get it by an edit.
     """
 
@@ -90,12 +91,15 @@ class MachineGroup:
 
 
 def is_one_reclaim(events: Sequence[ScriptEvent]) -> bool:
-    """Return whether a machine's only event is a reclaim. Then its time may differ within a group."""
+    """Return whether a machine's only scripted event is one reclaim.
+
+    Such machines can share a group even if their reclaims have different times.
+    """
     return len(events) == 1 and events[0].verb is Verb.RECLAIM
 
 
 def filled(text: str, words: Mapping[str, str]) -> str:
-    """Return a text about a representative with the words of a member."""
+    """Replace the placeholders in a text about a representative with a member's values, `words`."""
     if "{" in text:
         for placeholder, word in words.items():
             text = text.replace(placeholder, word)
@@ -105,7 +109,10 @@ def filled(text: str, words: Mapping[str, str]) -> str:
 def once_per_group(
     members: Iterable[M], groups: Iterable[Sequence[M]], compute: Callable[[M], T]
 ) -> Iterator[tuple[M, T]]:
-    """Yield each member with its group's value. A value is computed once, and freed after the last member."""
+    """Yield each member with the result of `compute` for the first member of its group.
+
+    The result is computed once for each group, and freed after the group's last member.
+    """
     group_of = {id(member): group for group in groups for member in group}
     values: dict[int, T] = {}
     for member in members:
@@ -145,7 +152,11 @@ def _host(machine: Machine, host: str) -> Hashable:
 
 
 def _rows(sharing: Sequence[Machine], script: Script) -> tuple[Hashable, _Rows]:
-    """Return the fingerprints and rows of one host. Of equal machines, all but the first wait together."""
+    """Sort the machines of one host into rows that behave alike; return the rows' fingerprints, and the rows.
+
+    Of machines with the same fingerprint, the first has a row of its own, because it gets the host. The
+    others wait for the host, and share a row.
+    """
     rows: dict[Hashable, list[Machine]] = {}
     for machine in sharing:
         events = script.get(machine.key, ())
@@ -158,7 +169,11 @@ def _rows(sharing: Sequence[Machine], script: Script) -> tuple[Hashable, _Rows]:
 
 
 def _represented(hosts: Sequence[_Rows], index: int) -> Iterator[tuple[Machine, tuple[Member, ...]]]:
-    """Yield a representative with its members for each row of these equal hosts."""
+    """Yield a representative machine, and the members that it stands for, for each row of these hosts.
+
+    The hosts behave alike, so their rows correspond by position. A representative has placeholders for its
+    name, host and Node. A machine that is like no other one represents itself.
+    """
     if len(hosts) == 1 and all(len(row) == 1 for row in hosts[0]):
         yield from ((row[0], (Member(machine=row[0]),)) for row in hosts[0])
         return
@@ -185,6 +200,7 @@ def _represented(hosts: Sequence[_Rows], index: int) -> Iterator[tuple[Machine, 
 
 
 def _member(machine: Machine, words: Mapping[str, str]) -> Member:
+    """Return a machine as the member of a group, with placeholders for the names in its stored message."""
     status = machine.view.status
     node = machine.view.intent.node_name or (status.node_ref.name if status.node_ref is not None else "")
     if node and _PLAIN.fullmatch(node):
@@ -195,7 +211,11 @@ def _member(machine: Machine, words: Mapping[str, str]) -> Member:
 
 
 def _has_own_future(view: MachineView, events: Sequence[ScriptEvent]) -> bool:
-    """Return whether a machine has its own timers or faults, an unlisted field, or a host of odd letters."""
+    """Return whether a machine must be simulated on its own, not in a group.
+
+    That is so if it has its own timers or faults, a field that `shortcuts.py` does not list, or a host with
+    characters that cannot replace a placeholder.
+    """
     status = view.status
     return bool(
         view.spec is None
@@ -224,7 +244,10 @@ def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
 
 
 def _status_as(view: MachineView, name: str, **changes: Any) -> ScheduledMachineStatus:
-    """Return the status of a machine with another name, and without its uids and its past."""
+    """Return the machine's status without all that is individual, so that equal statuses compare equal.
+
+    Its references get `name` and fixed uids, and its timestamps and records of the past are cleared.
+    """
     status = view.status
     if status.phase is None:
         return status

@@ -21,7 +21,9 @@ from fivespot.core.values import short_repr
 
 @attrs.frozen(kw_only=True)
 class Change:
-    """A machine changed its phase. In one phase, it may also have begun or ended to wait for its owner.
+    """One phase change of a machine.
+
+    `before` and `after` are equal if the machine has only begun or stopped to wait for its owner.
 
     Attributes:
         at: the instant.
@@ -30,9 +32,9 @@ class Change:
         after: the phase from now on, None when the object is gone.
         cause: reason and message, as in the status.
         decided_by: `decidedBy` of the status.
-        verdict: what the provider said: Active, Inactive or Unresolved(reason).
+        verdict: the provider's answer: Active, Inactive or Unresolved(reason).
         summary: the cause without what the phase says already; empty if all of it matters.
-        reason: of the condition Ready, such as `HostShared`; empty if there is none.
+        reason: the reason of the condition Ready, such as `HostShared`; empty if there is none.
     """
 
     at: datetime
@@ -66,12 +68,12 @@ class Hold(NamedTuple):
 
     @property
     def message(self) -> str:
-        """The message of its status."""
+        """The `status.message` of a machine with this hold."""
         return reclaim_held(self.reason, kubectl_release(self.namespace, self.name, self.observed_at))
 
 
 def hold_of(machine: MachineView) -> Hold | None:
-    """Return the fields of `status.message` if it reports a hold; else None."""
+    """Return the machine's hold, if `status.message` is the message of that hold; else None."""
     meta = machine.metadata
     record = machine.status.reclaim
     if record is None or record.observed_at is None:
@@ -108,14 +110,20 @@ Steps: TypeAlias = list[tuple[datetime, Transition]]
 
 @attrs.frozen
 class Shift:
-    """A reclaim is at `to` instead of `at`. So the steps with the indexes in `moved` are later, too."""
+    """Moves a simulated reclaim from the instant `at` to `to`.
+
+    The steps of the history whose indexes are in `moved` move by the same time.
+    """
 
     at: datetime
     to: datetime
     moved: frozenset[int]
 
     def of(self, steps: Steps) -> Steps:
-        """Return the steps after the shift. The command that releases a hold has the time of its reclaim."""
+        """Return the steps with the shift applied.
+
+        The message of a hold is built again, because its release command contains the time of the reclaim.
+        """
         shifted = list(steps)
         for index in self.moved:
             at, step = steps[index]
@@ -135,7 +143,10 @@ Turn: TypeAlias = tuple[bool | None, bool | None]
 
 @attrs.define
 class _Habit:
-    """How a machine reacts to a turn, and its cluster afterwards. `repeated` if it did so twice in a row."""
+    """A machine's cached reaction to one change of answer: the episode, and the cluster after it.
+
+    `repeated` says that the machine has reacted in this way twice in a row.
+    """
 
     episode: Episode
     fake: FakeCluster
@@ -173,7 +184,7 @@ class History:
         self._steps.append((at - self.begun, change))
 
     def merge_last(self) -> None:
-        """Make one change of the last two, if they have the same instant. The later cause counts."""
+        """Merge the last two changes into one if they have the same instant. The later cause is kept."""
         match self._steps[-2:]:
             case [(first_at, first), (at, last)] if first_at == at:
                 self._steps[-2:] = [(at, last._replace(before=first.before))]
@@ -191,10 +202,12 @@ class History:
         settled: bool,
         until: datetime | None,
     ) -> FakeCluster | None:
-        """Begin an episode with a new answer. Return the cluster at its end, None if that is unknown.
+        """Begin a new episode for a new answer, and copy it from an earlier one if its course is known.
 
-        It is known once the machine has reacted to this turn twice in the same way: no decision depends on
-        the answers before an announced one.
+        Return the cluster at the end of the copied episode, or None if the episode has to be simulated.
+
+        The course is known once the machine has reacted twice in the same way to this change of answer: no
+        decision depends on the answers before an announced one.
 
         Args:
             now: the instant of the answer.
@@ -217,7 +230,7 @@ class History:
         return habit.fake
 
     def _close(self, fake: FakeCluster, *, settled: bool) -> None:
-        """Store the episode that ends, and update how the machine reacts to its turn."""
+        """Store the episode that ends, and update the cached reaction to the answer that began it."""
         episode = tuple(self._steps)
         habit = self._repeats or self._habits.get(self.turn)
         if habit is not None and habit.episode == episode:

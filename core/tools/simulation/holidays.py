@@ -1,4 +1,4 @@
-"""The holidays of a simulated time that have no effect."""
+"""Warn of holidays in the simulated time that have no effect, because an override cancels them."""
 
 from collections.abc import Iterator
 from datetime import datetime

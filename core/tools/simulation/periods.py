@@ -11,7 +11,7 @@ from fivespot.core.provider.forecast import Forecast
 from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
 
 _MOST: Final = 500
-"""Periods to look at. A weekly schedule repeats itself long before."""
+"""The most periods that are examined. A weekly schedule repeats itself long before."""
 
 
 @attrs.frozen(kw_only=True)
@@ -24,7 +24,7 @@ class AnswerPeriod:
 
     @property
     def length(self) -> timedelta:
-        """How long it lasts; the longest possible time without an end."""
+        """The length of the period; `timedelta.max` if it has no end."""
         return self.end - self.start if self.end is not None else timedelta.max
 
 
@@ -47,6 +47,9 @@ def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[An
 
 
 def next_window(providers: Providers, key: ProviderKey, after: datetime) -> datetime | None:
-    """Return the first opening after an instant that ends a hold with NextWindow; None if unknown."""
+    """Return the start of the first window after `after` that ends a hold with `rejoin: NextWindow`.
+
+    Such a window follows a gap of at least `LEAST_GAP`. Return None if none is known.
+    """
     gaps = (period for period in periods(providers, key, after) if not period.active)
     return next((gap.end for gap in gaps if gap.length >= LEAST_GAP), None)

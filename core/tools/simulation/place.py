@@ -27,7 +27,8 @@ class Place:
     Attributes:
         under_way: the number of pending events of Cluster API for it.
         shares_host: whether its phases depend on another machine's.
-        may_copy: `may_copy_windows` of the machine, since its last change.
+        may_copy: whether its windows may be copied instead of simulated; the cached result of
+            `may_copy_windows`.
         same_node: the keys of the machines that name its Node in `spec.node`.
         ignored: for each event of the script so far, why it had no effect; empty if it had one.
         checkpoint_at: the instant of the checkpoint from which it resumes; None if it runs from the start.
@@ -59,7 +60,7 @@ class Place:
         )
 
     def has_simulated(self, now: datetime) -> bool:
-        """Return whether its checkpoint includes this instant, so that the world must skip it."""
+        """Return whether the machine resumes from a checkpoint at or after `now`, and so skips `now`."""
         return self.checkpoint_at is not None and now <= self.checkpoint_at
 
     def stored(self, now: datetime, before: ScheduledMachineStatus, decision: Decision) -> None:
@@ -96,7 +97,7 @@ class Place:
         self._waits_for = cause if decided_by == Decider.OWNER.value else ""
 
     def note_waiting(self, now: datetime) -> None:
-        """Record that a machine at rest has begun or ended to wait for its owner. That changes no phase."""
+        """Record that a settled machine has begun or stopped to wait for its owner, in the same phase."""
         status = self.fake.machine.status
         waits = status.decided_by == Decider.OWNER.value
         if not (waits or self._waits_for):
@@ -107,9 +108,10 @@ class Place:
             self.history.merge_last()
 
     def repeats(self, now: datetime, answering: SimulatedProvider, *, scripted: bool) -> bool:
-        """Return whether the machine reacts to this answer as before, so that it needs no reconcile.
+        """Handle a new answer by copying the machine's earlier reaction to it, if that is safe.
 
-        `scripted`: the script has further events for the machine or its provider.
+        Return whether it was copied; the machine then needs no reconcile. `scripted` says that the script has
+        further events for the machine or its provider.
         """
         node = self.fake.node
         owner_counts = not self.fake.owner.is_away(node, now) or (node and KEPT_UNTIL in node.annotations)

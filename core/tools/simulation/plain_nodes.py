@@ -43,7 +43,7 @@ def is_left_alone(machine: MachineView) -> bool:
 
 
 def lasting_conditions(machine: MachineView) -> tuple[Condition, ...]:
-    """Return the stored conditions that this module reads, without messages and times."""
+    """Return the stored conditions that affect the machine's simulated future, without messages and times."""
     return tuple(
         Condition(type=of_type, status="False", reason=reason)
         for of_type, lasting in _LASTING.items()
@@ -53,7 +53,10 @@ def lasting_conditions(machine: MachineView) -> tuple[Condition, ...]:
 
 
 def awaits_absence(machine: MachineView) -> bool:
-    """Whether the stored status says that the owner is there, or was at the last reclaim."""
+    """Whether the machine has `awayFor`, and its stored status waits for the owner to be away.
+
+    The owner is then present, or was at the last reclaim.
+    """
     if machine.intent.away_for is None:
         return False
     held = (hold := reclaimed(machine)) is not None and bool(ends_of_hold(machine, hold.reason).absence)
@@ -61,7 +64,10 @@ def awaits_absence(machine: MachineView) -> bool:
 
 
 def owner_from_status(machine: MachineView, start: datetime) -> SimulatedOwner:
-    """Return the owner of a machine's Node. A present owner leaves at `start`, if the agent reports."""
+    """Return the simulated owner of a machine's Node, as the stored status suggests.
+
+    An owner who is present leaves at `start`; or never, if the agent cannot report or the host is off.
+    """
     if not awaits_absence(machine):
         return ALWAYS_AWAY
     unseen = reason_of(machine.status, reasons.AGENT_READY) in OWNER_UNSEEN
@@ -70,7 +76,10 @@ def owner_from_status(machine: MachineView, start: datetime) -> SimulatedOwner:
 
 
 def with_answer(machine: MachineView, node: NodeView | None, now: datetime) -> NodeView | None:
-    """Return the Node with its agent's answer about the owner, for a verdict without a reconcile."""
+    """Return the Node with a simulated heartbeat that says whether the owner is away.
+
+    With it, the target of a machine with `awayFor` can be computed without a reconcile.
+    """
     if node is None or machine.spec is None or machine.intent.away_for is None:
         return node
     beat = confirmation(agent_file(machine.spec)) | answer(away=not awaits_absence(machine))
@@ -83,14 +92,20 @@ def with_answer(machine: MachineView, node: NodeView | None, now: datetime) -> N
 
 
 def _kept_until(machine: MachineView) -> datetime | None:
-    """Return the end of `5spot-agent request --until`. If a hold does not say, it is the latest possible."""
+    """Return the end of the owner's `5spot-agent request --until`; None without such a request.
+
+    If a hold shows such a request but not its end, the latest possible end is assumed.
+    """
     hold = reclaimed(machine)
     latest = later(hold.since, LONGEST_KEEP) if hold and ends_of_hold(machine, hold.reason).keeping else None
     return stored_keeping(machine) or latest
 
 
 def by_node(machines: Iterable[Machine]) -> list[list[Machine]]:
-    """Return the machines of each Node. The first one has it, and the others are refused."""
+    """Group the machines with `spec.node` by their Node.
+
+    The first machine of each group gets the Node, and the others are refused.
+    """
     plain = (it for it in machines if it.view.intent.node_name)
     # An invalid spec has no host.
     found = grouped(plain, lambda it: it.host_key if it.view.host else it.key)
@@ -104,7 +119,10 @@ def _claim_order(machine: Machine) -> tuple[bool | str, ...]:
 
 
 def node_of(machine: MachineView) -> NodeView | None:
-    """Return the Node that a machine has: Ready, with consent and closed, unless the status differs."""
+    """Return a simulated Node for a machine with `spec.node`; None if the status says that it is missing.
+
+    The Node is Ready, has consented, and is closed, unless the stored status says otherwise.
+    """
     meta = machine.metadata
     status = machine.status
     name = machine.intent.node_name

@@ -19,7 +19,7 @@ def missing_objects(
     Args:
         fleet: the machines and providers in the documents.
         documents: all documents.
-        kubeconfig: for the Secrets of the clusters.
+        kubeconfig: the text to put into the kubeconfig Secrets of the clusters.
     """
     # Never use a kubeconfig of the documents: it is that of a real cluster.
     there = {_identity(document) for document in documents if document.get("kind") != "Secret"}

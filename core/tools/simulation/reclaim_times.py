@@ -1,7 +1,9 @@
-"""Spare most simulations if a script reclaims equal machines once each, at different times.
+"""Save most simulations if a script reclaims equal machines once each, at different times.
 
-Take an early and a late reclaim. If the machine does nothing between them, and each change of its history has
-the same time in both or the same delay after the reclaim, then that holds for each reclaim between them.
+An early and a late reclaim are simulated. Suppose that the machine does nothing between the two times, and
+that each change of its history has either the same time in both runs, or the same delay after the reclaim.
+Then that holds for each reclaim between them, and its history is derived without a simulation.
+
 All members have the same history until their reclaim, so each further simulation resumes from a checkpoint.
 """
 
@@ -30,7 +32,7 @@ class ReclaimSeries:
         self.next: datetime | None = None
 
     def __getitem__(self, at: datetime) -> tuple[Place, Shift | None]:
-        """Return a simulated machine, and what a reclaim at this time changes in its history."""
+        """Return the simulated machine for a reclaim at this time, and the shift to apply to its history."""
         return self._known[at]
 
     def add_checkpoint(self, place: Place, now: datetime) -> None:
@@ -48,7 +50,7 @@ class ReclaimSeries:
         return found.checkpoint(found.checkpoint_at) if found and found.checkpoint_at else None
 
     def add(self, at: datetime, place: Place) -> None:
-        """Take the simulation for a reclaim at this time."""
+        """Record the simulation for a reclaim at `at`, and set `next` to the time to simulate next."""
         self._known[at] = (place, None)
         self.next = None
         while self._open and self.next is None:
@@ -57,7 +59,10 @@ class ReclaimSeries:
                 self._between(*self._open.pop())
 
     def _between(self, early: datetime, late: datetime) -> None:
-        """Derive the histories for the times between two simulated ones, or divide these times."""
+        """Derive the histories for the reclaim times between two simulated ones.
+
+        If the two histories differ by more than a shift, split the range in two instead.
+        """
         times = self._times[bisect_right(self._times, early) : bisect_left(self._times, late)]
         first = self._known[early][0]
         last = self._known[late][0]

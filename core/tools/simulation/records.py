@@ -14,7 +14,10 @@ _HOUR: Final = timedelta(hours=1)
 
 
 def columns_of(run: "Run") -> list[str]:
-    """Return the keys of each record. Those of labels have a prefix, since a label may be called `name`."""
+    """Return the keys of each record.
+
+    The keys of labels begin with `labels.`, since a label may be called like a field, such as `name`.
+    """
     return [*FIELDS, *sorted({f"labels.{key}" for story in run.machines for key in story.labels})]
 
 

@@ -46,7 +46,9 @@ class AnswerInterval:
 
 @dataclass(frozen=True, slots=True, repr=False)
 class _Source:
-    """What a story computes its changes from. It is no attrs class, so that `attrs.asdict` leaves it closed.
+    """The data from which a MachineStory computes its changes.
+
+    This is a dataclass, not an attrs class, so that `attrs.asdict` does not recurse into it.
 
     Attributes:
         representative: the name of the machine that was simulated for the group.
@@ -75,8 +77,8 @@ class MachineStory:
 
     Attributes:
         provider: kind, namespace and name of its schedule at the start.
-        labels: of the ScheduledMachine.
-        end: of the run.
+        labels: the labels of the ScheduledMachine.
+        end: the end of the run.
     """
 
     namespace: str
@@ -178,7 +180,7 @@ class MachineStory:
 
     @property
     def moves(self) -> tuple[tuple[datetime, tuple[str, str, str]], ...]:
-        """Each time that a script replaced `provider`, and the new one."""
+        """Each instant at which a script gave the machine another provider, with that provider."""
         return tuple(self._source.history.moves) if self._source.history is not None else ()
 
     @property
@@ -193,7 +195,7 @@ class MachineStory:
 
     @property
     def representative(self) -> "MachineStory":
-        """The story of all machines of its group. If there are several, it has placeholders for names."""
+        """The story that this machine's whole group shares. If it has several, names are placeholders."""
         source = self._source
         if source.member is None:
             return self
@@ -201,7 +203,7 @@ class MachineStory:
         return attrs.evolve(self, name=source.representative, source=nameless)
 
     def with_names(self, text: str) -> str:
-        """Return a text about the `representative` with this machine's names."""
+        """Return a text about the `representative`, with this machine's names for the placeholders."""
         require("text", text, str, "a str")
         return filled(text, self._source.member.words) if self._source.member else text
 
@@ -217,6 +219,7 @@ class MachineStory:
         return id(history), member.message, member.reason, self._source.shift, self.end
 
     def _totals(self) -> tuple[float, int]:
+        """Return the hours in phase Active and the number of phase changes, cached in the shared history."""
         history = self._shared_history()
         if history is None:
             spans = (it.end - it.start for it in self.intervals if it.phase is Phase.ACTIVE)

@@ -31,7 +31,7 @@ from fivespot.core.tools.simulation.unknown_answers import (
 from fivespot.core.tools.simulation.world import World
 
 MAX_LENGTH: Final = timedelta(days=3660)
-"""Of a simulation: ten years."""
+"""The longest time that a simulation may cover: ten years."""
 
 
 def simulate(
@@ -48,9 +48,9 @@ def simulate(
 
     Args:
         fleet: machines and providers; the run begins with their stored status.
-        start: aware instant, where the run begins.
-        end: aware instant, where it ends, not included.
-        policy: the operator's bounds.
+        start: the instant at which the run begins, with a time zone.
+        end: the instant at which it ends, with a time zone; not included.
+        policy: the controller's settings, such as its time limits.
         delays: how long hosts take to start and stop.
         script: events such as `{"at": "tuesday 22:00", "reclaim": "desk-7"}`; see docs/simulating.md.
             Times may also be aware datetimes, and durations `timedelta`.
@@ -176,7 +176,10 @@ def _outcomes(
     world: World,
     run_world: Callable[[Sequence[tuple[MachineGroup, Sequence[ScriptEvent]]]], World],
 ) -> dict[str, tuple[Place, Shift | None]]:
-    """Return the simulated machine of each machine. Run further worlds for reclaims at other times."""
+    """Return the simulation of each machine's representative, and the shift for its history, by machine.
+
+    Further simulations are run for members that a script reclaims at other times.
+    """
     outcomes: dict[str, tuple[Place, Shift | None]] = {
         it.machine.key: (world.places[group.representative.key], None)
         for group in groups
@@ -197,7 +200,7 @@ def _outcomes(
 def _with_effects(
     events: Sequence[ScriptEvent], places: Mapping[str, Place], end: datetime
 ) -> Iterator[ScriptEvent]:
-    """Yield the events of a script, each with why it had no effect."""
+    """Yield the events of a script, with `ignored` set on each one that had no effect."""
     ignored = {key: iter(place.ignored) for key, place in places.items()}
     for event in events:
         if event.at < end:

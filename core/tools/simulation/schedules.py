@@ -36,12 +36,13 @@ class SimulatedProvider:
     """One provider and its present answer.
 
     Attributes:
-        logic: of its spec; None for a kind whose answer only its own controller can compute.
+        logic: computes the answer from its spec; None for a kind whose answer only its own controller can
+            compute.
         refusal: why its spec is invalid; empty if it is valid.
         wake_at: when to compute the answer again, None for never.
         flips: every instant at which `active` changed, with the new value; None while it is unknown.
-        outages: the outages of a script that last now. During one, the provider cannot be read.
-        disturbed: a script has changed the provider since its last update.
+        outages: the number of scripted outages that last now. During one, the provider cannot be read.
+        disturbed: whether a script has changed the provider since its last update.
     """
 
     provider: Provider
@@ -64,7 +65,7 @@ class SimulatedProvider:
 
     @property
     def view(self) -> ProviderView:
-        """What a machine reads now."""
+        """The provider's generation and published status, as the machine controller reads them."""
         if self._view is None:
             self._view = ProviderView(generation=self.generation, status=encode(self.status))
         return self._view
@@ -108,12 +109,13 @@ class SimulatedProvider:
         return True
 
     def set_answer(self, now: datetime, *, active: bool | None) -> None:
-        """Publish the answer of a provider without logic."""
+        """Publish a scripted answer, for a provider whose answer cannot be computed."""
         since = self.status.last_transition_time if self.status.active is active else now
         self.status = ProviderStatus(active=active, last_transition_time=since)
         self._view = None
 
     def _note(self, now: datetime, active: bool | None) -> None:  # noqa: FBT001 - a value, not a flag
+        """Append the answer to `flips` if it differs from the last one. In an outage, it counts as None."""
         active = None if self.outages else active
         if not self.flips or self.flips[-1][1] is not active:
             self.flips.append((now, active))
@@ -128,7 +130,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         self.link()
 
     def link(self) -> None:
-        """Find the members of the composites. Call it again after a change of a provider's logic."""
+        """Index the composites' members, update order and time zones. Call it again if a `logic` changes."""
         self._members = {namespace: self._in_namespace(namespace) for _, namespace, _ in self._answering}
         self._users: dict[ProviderKey, list[ProviderKey]] = {}
         self._ranks = {key: rank for rank, key in enumerate(self.members_first())}
@@ -237,7 +239,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
 
 
 def answering(provider: Provider) -> SimulatedProvider:
-    """Return a provider with its stored status, before its first update."""
+    """Return a SimulatedProvider for a provider, with its stored status, before its first update."""
     body = provider.body
     status = body.get("status")
     generation = (body.get("metadata") or {}).get("generation") or 1

@@ -28,15 +28,18 @@ SAME_IN_EACH_WINDOW: Final = (
     "nodeTaints.key", "nodeTaints.value", "nodeTaints.effect",
     "kubeconfigSecretRef.name", "kubeconfigSecretRef.key",
 )  # fmt: skip
-"""Their effect depends on nothing but the time since the provider's answer: not on the length of a window,
-the date, earlier windows or the machine's name."""
+"""The fields whose effect depends only on the time since the provider's answer: not on the length of a
+window, the date, earlier windows or the machine's name."""
 SAME_FOR_EACH_MACHINE: Final = (*SAME_IN_EACH_WINDOW, "notice")
-"""Their effect does not depend on the machine's name, labels or past. A notice counts from the end."""
+"""The fields whose effect does not depend on the machine's name, labels or past.
+
+`notice` is only in this list: it counts back from the end of a window, so the window's length matters.
+"""
 
 
 @attrs.frozen
 class _Path:
-    """A field without parts: its names in a manifest and in the model, from the spec down."""
+    """The path of one leaf field of the spec: as names in a manifest, and as attributes of the model."""
 
     names: tuple[str, ...] = ()
     attributes: tuple[str, ...] = ()
@@ -56,17 +59,20 @@ FIELDS: Final = {
 
 
 class FieldList:
-    """Some fields of the spec."""
+    """A list of fields of the spec, with tests for whether a spec or an edit uses only these fields."""
 
     def __init__(self, listed: Collection[str]) -> None:
         self._others = [path for name, path in FIELDS.items() if name not in listed]
 
     def covers(self, spec: ScheduledMachineSpec | None) -> bool:
-        """Return whether a spec has no other field. A default of `30m` counts; false or `[]` does not."""
+        """Return whether a spec sets only fields of this list.
+
+        A field with a default such as `30m` counts as set. One with the default false or `[]` does not.
+        """
         return not any(_has(spec, path.attributes) for path in self._others)
 
     def covers_edit(self, patch: Mapping[str, Any]) -> bool:
-        """Return whether a merge patch of the spec cannot set another field."""
+        """Return whether a merge patch of the spec can set only fields of this list."""
         return not any(path.names[0] in patch for path in self._others)
 
 
@@ -90,7 +96,7 @@ def may_decide(annotation: str) -> bool:
 
 
 def may_copy_windows(machine: MachineView) -> bool:
-    """Return whether nothing about a machine can make one window differ from the last one."""
+    """Return whether the machine behaves alike in each window, so that a simulation may copy its windows."""
     # An override, or a hold after a reclaim, ends independently of the provider's answers.
     return (
         machine.status.reclaim is None

@@ -53,7 +53,7 @@ def warnings_between_edits(
     scripted: Collection[ProviderKey],
     known: Collection[ProviderKey],
 ) -> Iterator[str]:
-    """Yield a warning for each provider whose fault a script causes and ends again.
+    """Yield a warning for each provider with a fault that one edit of the script causes and a later one ends.
 
     Args:
         versions: all providers, at the start and after each edit of a composite.
@@ -138,7 +138,7 @@ def _not_computed(provider: SimulatedProvider) -> str:
 
 
 def _abstentions(providers: Providers) -> dict[ProviderKey, datetime]:
-    """Return from when providers abstain. `firstOf` does when all its members do."""
+    """Return the instant from which each abstaining provider abstains. `firstOf` does if all members do."""
     found: dict[ProviderKey, datetime] = {}
     for key in providers.members_first():
         logic = providers[key].logic
@@ -155,13 +155,13 @@ def _is_first_of(provider: SimulatedProvider) -> bool:
 
 
 def paused_machines(fleet: Fleet) -> tuple[str, ...]:
-    """Return a warning if machines have the annotation for a pause."""
+    """Return a warning that names the machines with the pause annotation; nothing if there are none."""
     paused = [it.key for it in fleet.machines if PAUSED in it.view.metadata.annotations]
     return (f"the annotation {PAUSED} keeps {listed(paused)} from joining or leaving",) if paused else ()
 
 
 def unknown_absences(fleet: Fleet) -> tuple[str, ...]:
-    """Return a warning if stored statuses wait for owners."""
+    """Return a warning that it is unknown when the owners leave, if stored statuses wait for that."""
     if not (waiting := [it.key for it in fleet.machines if awaits_absence(it.view)]):
         return ()
     text = (

@@ -34,7 +34,7 @@ from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
 from fivespot.core.tools.simulation.shortcuts import may_copy_windows
 
 _PASSES: Final = 64
-"""Reconciles of one machine at one instant. A machine that still changes after so many would never stop."""
+"""The most reconciles of one machine at one instant. One that still changes after that would never stop."""
 
 
 @attrs.define(kw_only=True)
@@ -137,14 +137,20 @@ class World:
         self.now = end
 
     def _end_instant(self) -> None:
-        """Report the machines that await an event of the script, but none of Cluster API."""
+        """Call `on_settled` for the machines that were reconciled at this instant, and allow a checkpoint.
+
+        These machines still await an event of the script, and have no pending event of Cluster API.
+        """
         for key, place in self._reconciled.items():
             if self._unplayed[key] and not place.under_way:
                 self.on_settled(place, self.now)
         self._reconciled.clear()
 
     def _begin_up(self) -> None:
-        """Start machines whose window opened long ago in their present phase, without a transition."""
+        """Bring machines without a status into the phase that their provider's long-standing answer implies.
+
+        This happens without delays, and their histories begin with that phase, without a transition.
+        """
         delays = self.delays
         self.delays = NO_DELAYS
         settled = later(self.now, -(delays.provision + delays.join))
@@ -157,7 +163,10 @@ class World:
             self.places[key].history.begin_with_last()
 
     def _has_been_open(self, place: Place, settled: datetime) -> bool:
-        """Return whether the machine has no stored status, and has had one answer since `settled`."""
+        """Return whether the machine has no stored status, and its provider's answer is older than `settled`.
+
+        The age does not matter for a plain Node, and an answer of unknown age counts as old.
+        """
         if (
             place.fake.machine.status.phase is not None
             or place.provider is None
@@ -184,6 +193,7 @@ class World:
         self._settle(touched)
 
     def _happen(self, what: str, key: Any, uid: str) -> Iterable[str]:
+        """Run one event of the queue. Return the keys of the machines that need a reconcile."""
         if what == "boundary":
             return self._advance_provider(key)
         if what == "script":
@@ -235,6 +245,7 @@ class World:
         return touched
 
     def _advance_provider(self, key: ProviderKey) -> Iterable[str]:
+        """Update a provider, and queue its next change. Return the machines that need a reconcile."""
         changed = self.providers.advance(key, self.now)
         wake_at = self.providers[key].wake_at
         if wake_at is not None and wake_at != self._boundaries.get(key):
@@ -256,7 +267,7 @@ class World:
         self._due.update(dict.fromkeys(sorted(keys)))
 
     def _index(self, place: Place) -> None:
-        """Note a changed machine, and report it to the hosts, as the controller's watch does."""
+        """Update the caches and the index of hosts for a changed machine, as the controller's watch does."""
         place.may_copy = may_copy_windows(place.fake.machine)
         self._views[place.key] = place.fake.machine
         if place.fake.gone:
@@ -304,7 +315,7 @@ class World:
         return False
 
     def _share_node(self, place: Place) -> None:
-        """Show a changed Node, and its owner, to the other machines that name it."""
+        """Copy a changed Node and its owner to the other machines that name that Node, and enqueue them."""
         for other in map(self.places.__getitem__, place.same_node):
             if (other.fake.node, other.fake.owner) != (place.fake.node, place.fake.owner):
                 other.fake.node = place.fake.node
@@ -348,5 +359,6 @@ class World:
         self._at(when, what, place.key, uid)
 
     def _at(self, when: datetime, what: str, key: str | ProviderKey | ScriptEvent, uid: str = "") -> None:
+        """Add an event to the queue. Events of the same instant keep their order."""
         self._count += 1
         heapq.heappush(self._queue, (when, self._count, what, key, uid))

@@ -1,4 +1,4 @@
-"""The phases in the words of the views. Unlike phases, they tell a reclaimed machine from a disabled one."""
+"""The activities that the views show instead of phases. They tell a reclaimed machine from a disabled one."""
 
 from collections.abc import Mapping
 from enum import Enum

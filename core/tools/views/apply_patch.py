@@ -31,7 +31,10 @@ def with_last_applied(manifest: Mapping[str, Any]) -> Any:
 
 
 def apply_patch(last: Any, manifest: Mapping[str, Any]) -> Any:
-    """Return the manifest, with null for each field that only `last` has."""
+    """Return the merge patch that `kubectl apply` sends, given the last applied manifest `last`.
+
+    It is the new manifest, with null for each field that only `last` has.
+    """
     # kubectl always sends annotations, because it adds one. So it never removes them as a whole.
     meta = manifest["metadata"]
     return _with_removals(

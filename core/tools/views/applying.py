@@ -1,4 +1,4 @@
-"""The fleet after `kubectl apply`, from the answers of a dry run, or by kubectl's rules without a server.
+"""Compute the fleet after `kubectl apply`: from the responses of a dry run, or offline by kubectl's rules.
 
 A stored object keeps its status, and the fields that neither this manifest nor the last applied one sets. So
 a kill switch, an override or a reclaim outlasts the change, as it does in a cluster.
@@ -32,7 +32,10 @@ def in_namespace(document: Document, namespace: str) -> Document:
 
 
 def namespaces_of(documents: Iterable[Document], allowed: AllowedGroups) -> list[str]:
-    """Return the namespaces that have a valid machine or provider. It decodes only the first of each."""
+    """Return the namespaces that have a valid machine or provider.
+
+    For speed, a namespace's documents are decoded only until one of them is valid.
+    """
     found: set[str] = set()
     for document in documents:
         meta = document.body.get("metadata")
@@ -52,11 +55,14 @@ def applied(
     answers: Mapping[str, Mapping[str, Any]] | None = None,
     client_side: bool = False,
 ) -> Fleet:
-    """Return the fleet after the documents are applied. Each must have a namespace.
+    """Return the fleet after the documents are applied to `old`. Each document must have a namespace.
 
-    Objects of `old` without a uid are manifests, and are replaced. `prune` removes those without a document.
-    `answers` has the results of dry runs, by `object_label`. Without one, a spec that kubectl has not
-    recorded is replaced, but `client_side` removes none of its fields.
+    Objects of `old` without a uid are manifests, not stored objects, and are replaced whole. `prune` removes
+    the objects that have no document.
+
+    `answers` has the results of dry runs, by `object_label`; other documents are merged by kubectl's rules.
+    If kubectl has recorded no earlier apply of an object, its spec is replaced, except for its switches. With
+    `client_side`, none of its fields is removed then.
     """
     machines = {_label(each): each for each in old.machines if each.view.metadata.uid}
     providers = {each.label: each for each in old.providers if each.body["metadata"].get("uid")}
@@ -84,7 +90,10 @@ def applied(
 
 
 def stored_objects(fleet: Fleet) -> dict[str, Callable[[], Mapping[str, Any]]]:
-    """Return a function for each `object_label` that returns the object. All at once take much memory."""
+    """Return, by `object_label`, a function that builds each object of the fleet.
+
+    Building all objects at once would take much memory.
+    """
     machines = {_label(each): partial(_manifest, each) for each in fleet.machines}
     return {**machines, **{each.label: partial(dict, each.body) for each in fleet.providers}}
 
@@ -108,6 +117,7 @@ def provider_spec(provider: Provider) -> object:
 
 
 def _refused_edits(new: Fleet, old_fleet: Fleet) -> Iterator[Problem]:
+    """Yield a problem for each edit of a machine that the CRD's transition rules would refuse."""
     machines = {each.key: each for each in old_fleet.machines}
     for machine in new.machines:
         old = machines.get(machine.key)
@@ -144,6 +154,7 @@ def _merged_with(document: Document, stored: Mapping[str, Any], *, client_side: 
 
 
 def _machine(new: Machine, stored: Machine | None) -> Machine:
+    """Return the new machine with the status, identity and pause state of the stored one, if any."""
     if stored is None:
         return new
     meta = attrs.evolve(
@@ -156,6 +167,7 @@ def _machine(new: Machine, stored: Machine | None) -> Machine:
 
 
 def _provider(new: Provider, stored: Provider | None) -> Provider:
+    """Return the new provider with the stored one's status; an edited spec also increases its generation."""
     if stored is None:
         return new
     if provider_spec(new) == provider_spec(stored):

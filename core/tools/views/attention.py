@@ -18,7 +18,10 @@ from fivespot.core.tools.simulation.schedules import answering
 
 
 def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
-    """Return the findings with their remedies, failures first. None quotes a refused value, such as a key."""
+    """Return the problems of a fleet as check results with remedies, failures first.
+
+    No result quotes a refused value, which may be a secret such as a key.
+    """
     machines = [each.view for each in fleet.machines]
     known = _providers(fleet)
     providers = [each for each in checks.providers(known, now) if each.level is not CheckLevel.OK]
@@ -41,7 +44,7 @@ def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
 
 
 def holdups(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
-    """Return the findings that a machine does not follow its target, or a schedule not its clock."""
+    """Return check results for machines that do not follow their target, and for overdue schedules."""
     known = _providers(fleet)
     answering_now = {key: each for key, each in known.items() if verdict_of(each, key[1]).resolved}
     late = (each for each in checks.providers(answering_now, now) if each.level is not CheckLevel.OK)

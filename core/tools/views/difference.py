@@ -36,7 +36,10 @@ class GainAndLoss:
 
 @attrs.frozen(kw_only=True)
 class ChangedDay:
-    """The machine-hours that a day gains and loses, and when at least one machine does so."""
+    """The machine-hours that one day gains and loses.
+
+    `gained` and `lost` are the intervals in which at least one machine gains or loses time.
+    """
 
     day: Day
     machines: int
@@ -51,11 +54,13 @@ class Difference:
     """What changes if the new fleet replaces the old one at `start`. Machines are `namespace/name`.
 
     Attributes:
-        timezone: of the days.
-        leaving, joining: the machines that do so at `start`, each with the reason.
+        timezone: the time zone in which the days are counted.
+        leaving, joining: the machines that leave or join at `start`, each with the reason.
         after_pause: the machines for which a pause delays the change, each with the paused object.
-        possible: the machines that change otherwise with another answer of a provider, each with the effect.
-        may_drain: the new machines that drain a plain Node under a condition, each with both.
+        possible: the machines that would change in another way if a provider gave another answer, each with
+            the effect.
+        may_drain: the new machines that drain a plain Node under a condition, each with the condition and the
+            effect.
         relabelled: the machines whose labels differ, each with the changes.
         guesses: why the new fleet may not be what an apply stores.
         added, removed: the machines that only one fleet has.
@@ -64,7 +69,7 @@ class Difference:
         added_schedules, removed_schedules: `Kind namespace/name` of the providers that only one fleet has.
         lost_protection: the machines whose owners are protected less, each with the causes.
         other_times: whether a lost or gained protection may change when a host is lent.
-        warnings: about the providers of the new fleet that are missing, or cannot be computed.
+        warnings: the warnings about providers of the new fleet that are missing, or cannot be computed.
         awaits_owners: whether the hours assume that the owners of machines with `awayFor` are away.
     """
 
@@ -113,7 +118,10 @@ class Difference:
 def compare(
     old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: str | None = None
 ) -> Difference:
-    """Simulate both fleets. The default zone is that of most machines that change."""
+    """Simulate both fleets from `start` to `end`, and return how they differ.
+
+    Days are counted in `timezone`; by default, in the zone of most machines that change.
+    """
     found = _with_edits(_compare(old, new, start, end, timezone), old, new)
     found = attrs.evolve(found, possible=_possible(old, new, found))
     if old.awaits_owners or new.awaits_owners:
@@ -141,7 +149,7 @@ def compare(
 
 
 def shared_hosts(machines: Iterable[Machine], compared: Collection[str]) -> Iterator[str]:
-    """Yield a warning for each host that a compared machine and another one name."""
+    """Yield a warning for each host that several machines name, if one of them is in `compared`."""
     by_host: dict[tuple[str, str], set[str]] = {}
     for machine in machines:
         by_host.setdefault((machine.view.host, machine.view.intent.node_name), set()).add(machine.key)
@@ -162,7 +170,7 @@ def shared_hosts(machines: Iterable[Machine], compared: Collection[str]) -> Iter
 
 
 def _if_owners_are_away(found: Difference, new: Fleet) -> Difference:
-    """Return the difference in which a join that needs the owner's absence is only possible."""
+    """Move the machines with `awayFor` from `joining` to `possible`: they join only if the owner is away."""
     waiting = {
         each.key: f"if its owner has been away for {away_for.text}: joins {_NOW}"
         for each in new.machines
@@ -174,7 +182,10 @@ def _if_owners_are_away(found: Difference, new: Fleet) -> Difference:
 
 
 def _possible(old: Fleet, new: Fleet, found: Difference) -> dict[str, str]:
-    """Return the effects that `found` lacks, because it knows at most one answer of some providers."""
+    """Return the effects on each machine that occur only with other answers of providers.
+
+    `found` knows at most one answer of each provider that cannot be computed. This tries the others.
+    """
     known = _effects(found)
     possible = dict[str, str]()
     for each in scenarios(_unpaused(old), _unpaused(new)):
@@ -190,6 +201,7 @@ def _possible(old: Fleet, new: Fleet, found: Difference) -> dict[str, str]:
 
 
 def _effects(found: Difference) -> dict[str, str]:
+    """Return the effect on each changed machine in words, such as `leaves right now, loses 2.0 h`."""
     parts = {key: [f"leaves {_NOW}"] for key in found.leaving} | {
         key: [f"joins {_NOW}"] for key in found.joining
     }
@@ -227,6 +239,7 @@ def _unpaused(fleet: Fleet) -> Fleet:
 
 
 def _compare(old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: str | None) -> Difference:
+    """Simulate both fleets once, and return the differences in lent time, without those in fields."""
     before, was = _outcome(old, start, end)
     after, will_be = _outcome(new, start, end)
     if held := held_answers(was, will_be):
@@ -270,6 +283,7 @@ def _lent_at(at: datetime, machines: Mapping[str, Timeline]) -> set[str]:
 
 
 def _shift(before: Timeline | None, after: Timeline | None, machines: Sequence[str]) -> GainAndLoss | None:
+    """Return the lent time that these machines gain and lose between two timelines; None if equal."""
     old, new = (each.spans(Activity.LENT) if each is not None else () for each in (before, after))
     if old == new:
         return None

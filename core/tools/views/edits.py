@@ -113,7 +113,10 @@ def _of_metadata(old: Sequence[Mapping[str, str]], new: Sequence[Mapping[str, st
 
 
 def _edits(schema: Schema, path: str, old: Any, new: Any) -> list[Edit]:
-    """Return the innermost fields that differ. Without one, as for a new empty object, return this field."""
+    """Return an edit for each innermost field that differs between two values at `path`.
+
+    If the values differ but no inner field does, as for a new empty object, the edit is of `path` itself.
+    """
     if old == new:
         return []
     inner = [
@@ -125,7 +128,10 @@ def _edits(schema: Schema, path: str, old: Any, new: Any) -> list[Edit]:
 
 
 def _parts(schema: Schema, old: Any, new: Any) -> Iterator[tuple[str | int, Schema, Any, Any]]:
-    """Yield name, schema and both values of the parts that may differ. A list of shown texts is one value."""
+    """Yield name, schema, old and new value of each field or entry that may differ.
+
+    A list of strings that may be shown is not split: it is compared as one value.
+    """
     item = schema.item or _OPEN
     if schema.type is Type.OBJECT:
         for name, child in schema.properties.items():
@@ -150,6 +156,7 @@ def _parts(schema: Schema, old: Any, new: Any) -> Iterator[tuple[str | int, Sche
 
 
 def _shown(schema: Schema, path: str, value: Any) -> Any:
+    """Return a value as an Edit may show it: `HIDDEN` if it may be a secret."""
     if value is None or isinstance(value, bool):
         return value
     if schema.type is Type.OPEN and not (_PUBLIC.fullmatch(path) and isinstance(value, str | int)):

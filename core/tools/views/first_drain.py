@@ -1,4 +1,7 @@
-"""What a new machine does to a plain Node that works now. A simulation begins with a closed Node."""
+"""Predict whether a new machine drains a plain Node that runs pods now.
+
+A simulation cannot show that, because it begins with a closed Node.
+"""
 
 from collections.abc import Iterator, Mapping
 from datetime import datetime
@@ -28,9 +31,9 @@ def new_nodes(old: Fleet, new: Fleet) -> set[str]:
 def with_first_drains(
     found: Difference, old: Fleet, new: Fleet, nodes: Mapping[str, NodeView] | None
 ) -> Difference:
-    """Return the difference with the effect of new machines on their Nodes.
+    """Return the difference, extended by the drains that new machines cause on their Nodes.
 
-    `nodes` has those of `new_nodes` that exist; it is None if they were not read.
+    `nodes` has the existing Nodes among `new_nodes`, by name; it is None if they were not read.
     """
     if not (machines := list(_first_on_node(old, new, nodes))):
         return found
@@ -78,7 +81,7 @@ def _added(old: Fleet, new: Fleet) -> list[Machine]:
 
 
 def _first_on_node(old: Fleet, new: Fleet, nodes: Mapping[str, NodeView] | None) -> Iterator[Machine]:
-    """Yield one new machine for each Node: the one that gets it, if any does."""
+    """Yield one new machine for each Node that new machines name: the one that gets the Node, if any does."""
     lent = {it.host_key for it in old.machines}
     for sharing in by_node(_added(old, new)):
         if nodes is not None and sharing[0].view.intent.in_own_cluster:
@@ -95,6 +98,7 @@ def _wanted(fleet: Fleet, at: datetime) -> dict[str, Explanation]:
 
 
 def _left_alone(machine: Machine, nodes: Mapping[str, NodeView]) -> Refusal | None:
+    """Return why the controller would not touch the machine's Node; None if it would."""
     name = machine.view.intent.node_name
     if name not in nodes:
         return Refusal(reasons.NODE_NOT_FOUND, messages.not_found(name))
@@ -102,6 +106,7 @@ def _left_alone(machine: Machine, nodes: Mapping[str, NodeView]) -> Refusal | No
 
 
 def _drains(machine: Machine, wanted: Explanation, node: NodeView | None) -> bool:
+    """Whether the new machine would drain its Node now. A `node` of None is assumed to be open."""
     if wanted.target.up and machine.view.intent.away_for is None:
         return False
     if node is None:
@@ -113,6 +118,7 @@ def _drains(machine: Machine, wanted: Explanation, node: NodeView | None) -> boo
 
 
 def _delays(machine: Machine, wanted: Explanation) -> list[str]:
+    """Return the clauses that say what may delay or prevent the first drain, such as a pause."""
     if machine.view.intent.kill_switch:
         return []
     awaits = awaits_first_answer(wanted.target, wanted.verdict)

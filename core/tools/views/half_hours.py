@@ -46,7 +46,7 @@ class DayRow:
 
 
 def rows(timeline: Timeline, start: datetime, end: datetime, timezone: str) -> Iterator[DayRow]:
-    """Yield the days of a run from `start` to `end` in a zone."""
+    """Yield a calendar row of the timeline for each local day from `start` to `end`."""
     layers = {None: timeline.unanswered} | {activity: timeline.spans(activity) for activity in Activity}
     for day in local_days(start, end, timezone):
         pieces = tuple(
@@ -60,7 +60,7 @@ def rows(timeline: Timeline, start: datetime, end: datetime, timezone: str) -> I
 
 @lru_cache(maxsize=2048)
 def _columns(day: Day) -> tuple[int, ...]:
-    """Return the cell of each STEP of a day."""
+    """Return the index of the half-hour cell for each STEP of a day."""
     return tuple(at.hour * 2 + at.minute // 30 for at in day.local_steps())
 
 
@@ -74,7 +74,11 @@ def _cells(columns: tuple[int, ...], pieces: tuple[_Piece, ...]) -> tuple[Cell, 
 
 
 def _cell(shares: Mapping[Activity | None, timedelta]) -> Cell:
-    """Return the longest activity, unless a shorter one must not be overlooked."""
+    """Return what a cell shows, given the time of each activity in it.
+
+    That is the longest activity, unless a shorter one must not be overlooked: an error, a reclaim, or lent
+    time.
+    """
     lengths = {activity: length for activity, length in shares.items() if activity is not None}
     unanswered = None in shares
     for urgent in (Activity.ERROR, Activity.RECLAIMED):

@@ -48,7 +48,10 @@ class WindowOutcome(Enum):
 
 
 class MonthRow(NamedTuple):
-    """The month of one machine, or of those with one value of a label. `sums` is None without any time."""
+    """The month's sums of one machine, or of all machines with one value of a label.
+
+    `sums` is None if they have no recorded time in that month.
+    """
 
     name: str
     hosts: int
@@ -61,8 +64,8 @@ class HistoryReport:
 
     Attributes:
         month: the beginning of the month that is shown.
-        label: by which `groups` adds up the machines.
-        timezone: of the times that are shown.
+        label: the key of the label by whose values `groups` adds up the machines.
+        timezone: the time zone in which times are shown.
     """
 
     histories: Sequence[MachineHistory]
@@ -72,7 +75,7 @@ class HistoryReport:
     timezone: str = "UTC"
 
     def month_total(self) -> Period | None:
-        """Return the month of all machines."""
+        """Return the month's sums over all machines; None if they have no recorded time in it."""
         return self._month_of(self.histories)
 
     def last_windows(self) -> list[Period]:
@@ -91,7 +94,7 @@ class HistoryReport:
 
 
 def result_of(window: Period) -> WindowOutcome:
-    """Return what a window was mostly."""
+    """Classify a window by how most of its time was used, such as lent or lost to a fault."""
     if is_lost(window):
         return WindowOutcome.LOST
     if window.unwatched or 2 * window.unknown > window.offered:
@@ -102,7 +105,7 @@ def result_of(window: Period) -> WindowOutcome:
 
 
 def fault_in_words(reason: str) -> str:
-    """Return `asleep or off (NodeNotReady)`, or only a reason that is rare."""
+    """Return a common fault in plain words, as in `asleep or off (NodeNotReady)`; else only its reason."""
     return f"{_IN_WORDS[reason]} ({reason})" if reason in _IN_WORDS else reason
 
 
@@ -118,7 +121,7 @@ def causes_of(period: Period) -> list[str]:
 
 
 def why_not_lent(history: MachineHistory) -> str:
-    """Return the causes of a machine's last window, and whether its record has a gap since; or ""."""
+    """Return why a machine was not lent in its last window, and whether its record has a gap since; or ""."""
     if not history.windows:
         return "no record yet"
     causes = causes_of(history.last_window) if history.last_window is not None else []

@@ -9,7 +9,10 @@ from fivespot.core.tools.pauses import Pauses
 
 @attrs.frozen(kw_only=True)
 class Obstacles:
-    """The obstacles in one cluster. `unread` has what could not be checked, beside that of `outages`."""
+    """The pauses and outages in one cluster.
+
+    `unread` has the checks that could not be made, in addition to those in `outages`.
+    """
 
     pauses: Pauses = attrs.field(factory=Pauses)
     unread: tuple[CheckResult, ...] = ()
@@ -17,7 +20,7 @@ class Obstacles:
 
     @property
     def unchecked(self) -> tuple[CheckResult, ...]:
-        """The checks that could not be made. With any, `status` gives no all-clear."""
+        """The checks that could not be made. If there are any, `status` does not say that all is well."""
         # With a leader, each machine whose Node was needed has a fault that says more.
         nodes = self.outages.unread_nodes if self.outages.no_leader else ()
         return (*self.unread, *self.outages.unchecked, *nodes)

@@ -43,7 +43,7 @@ class Overview:
         totals: the number of machines with each activity at `start`.
         unchecked: what could not be read in the cluster, so that `attention` may be incomplete.
         scripted: whether a script has added events to the simulation.
-        warnings: those of a simulation of manifests.
+        warnings: the warnings of the simulation, if the fleet is from manifests.
     """
 
     fleet: Fleet
@@ -106,7 +106,10 @@ def of_run(fleet: Fleet, run: Run) -> Overview:
 
 
 def _reported_causes(fleet: Fleet) -> Iterator[tuple[str, tuple[str | None, ...]]]:
-    """Yield each waiting or paused machine with its cause. Machines with equal causes may share a row."""
+    """Yield the key and the reported cause of each machine that is paused, or not simply lent or not lent.
+
+    Machines with equal causes may share a row of the timeline.
+    """
     waiting = (
         each
         for each in fleet.machines
@@ -120,7 +123,7 @@ def _reported_causes(fleet: Fleet) -> Iterator[tuple[str, tuple[str | None, ...]
 
 
 def of_cluster(fleet: Fleet, now: datetime, obstacles: Obstacles | None = None) -> Overview:
-    """Return the present as the statuses have it, and a forecast that begins with them."""
+    """Return the overview of a live cluster: the present from the statuses, and a forecast from there."""
     obstacles = obstacles or Obstacles()
     fleet = fleet.with_pauses(obstacles.pauses)
     statuses = (each.view.status for each in fleet.machines)

@@ -16,7 +16,10 @@ MOST_COMBINED: Final = 5
 
 
 class UnknownAnswer(NamedTuple):
-    """The answer of one provider. After an edit of its spec, it may give another answer than before."""
+    """An answer that a simulation cannot compute: that of the provider `key`.
+
+    `edited` marks its answer after an edit of its spec, which may differ from the answer before.
+    """
 
     key: ProviderKey
     edited: bool
@@ -24,7 +27,10 @@ class UnknownAnswer(NamedTuple):
 
 @attrs.frozen(kw_only=True)
 class Scenario:
-    """Both fleets with one answer for each unknown. They have only the machines that depend on one."""
+    """The old and the new fleet, with one assumed value for each unknown answer.
+
+    The fleets have only the machines that depend on such an answer.
+    """
 
     old: Fleet
     new: Fleet
@@ -32,7 +38,7 @@ class Scenario:
     answers: Mapping[UnknownAnswer, bool]
 
     def condition(self, machine: str) -> str:
-        """Return the answers that concern a machine, as a clause."""
+        """Return the assumed answers that a machine depends on, as a clause such as `Kind/name is active`."""
         return " and ".join(map(self._clause, sorted(self.unknowns[machine])))
 
     def _clause(self, unknown: UnknownAnswer) -> str:
@@ -77,6 +83,7 @@ def scenarios(old: Fleet, new: Fleet) -> Iterator[Scenario]:
 
 
 def _uncomputed(first: ProviderKey, providers: Providers) -> Iterator[ProviderKey]:
+    """Yield the providers at or below `first` whose answers a simulation cannot compute."""
     due = [first]
     seen = {first}
     while due:
@@ -91,6 +98,7 @@ def _uncomputed(first: ProviderKey, providers: Providers) -> Iterator[ProviderKe
 
 
 def _answering(fleet: Fleet, answers: Mapping[ProviderKey, bool], machines: Mapping[str, object]) -> Fleet:
+    """Return the fleet with only these machines, and with these answers in its providers' statuses."""
     providers = {each.key: each for each in fleet.providers}
     for key, active in answers.items():
         kind, namespace, name = key

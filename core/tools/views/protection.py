@@ -1,4 +1,7 @@
-"""The protections of an owner that an edit removes or weakens. A simulation has no owners to show them."""
+"""Find the protections of an owner that an edit removes or weakens.
+
+A simulation cannot show them, because it has no owners.
+"""
 
 import functools
 from collections.abc import Iterator
@@ -24,7 +27,7 @@ class Loss(NamedTuple):
 
 
 def compare_protection(old: Fleet, new: Fleet) -> tuple[dict[str, tuple[Loss, ...]], bool]:
-    """Return the losses of each machine, and whether a loss or a gain may change when a host is lent.
+    """Return each machine's lost protections, and whether a loss or a gain may change when a host is lent.
 
     A machine is compared with the one that had its host, so that a new name or address hides no loss.
     """

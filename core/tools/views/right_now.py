@@ -1,4 +1,4 @@
-"""The machines that leave at the instant of a change, also if manifests lack a provider's answer."""
+"""Find the machines that leave at the instant of a change, even if manifests lack a provider's answer."""
 
 from collections.abc import Mapping
 from typing import TypeAlias
@@ -10,11 +10,14 @@ from fivespot.core.tools.explanation import Explanation
 from fivespot.core.tools.fleet import Fleet, Machine
 
 Explained: TypeAlias = Mapping[str, Explanation]
-"""By `namespace/name` of the machine."""
+"""The explanation of each machine, by its `namespace/name`."""
 
 
 def leaving(old: Explained, new: Explained) -> dict[str, str]:
-    """Return the machines that leave, each with the reason. A manifest without an answer may be lent."""
+    """Return the machines that leave at once after the change, each with the reason.
+
+    A manifest whose provider has no answer may be lent now, so it is listed with `if it is lent`.
+    """
     found = {}
     for key, was in old.items():
         if key in new and (new[key].target.up or (_is_unknown(was) and _is_unknown(new[key]))):
@@ -28,7 +31,10 @@ def leaving(old: Explained, new: Explained) -> dict[str, str]:
 
 
 def held_answers(old: Explained, new: Explained) -> dict[str, SpotScheduleStatus]:
-    """Return the last answers that keep machines lent after the change. Only a cluster stores them."""
+    """Return the last answer `active` for each machine that goes from an active provider to no answer.
+
+    A cluster stores that answer in the status, which keeps the machine lent. A manifest has no status.
+    """
     return {
         key: SpotScheduleStatus(resolved=True, active=True, held_from=was.provider)
         for key, was in old.items()
@@ -49,4 +55,5 @@ def with_answers(fleet: Fleet, answers: Mapping[str, SpotScheduleStatus]) -> Fle
 
 
 def _is_unknown(found: Explanation) -> bool:
+    """Whether it is unknown if the machine is lent: it has no status, and its provider has no answer."""
     return found.phase is None and found.target.decider is Decider.NEVER_RESOLVED

@@ -25,7 +25,10 @@ _Causes = tuple[str, ...]
 
 
 class ActivitySpan(NamedTuple):
-    """One activity from `start` up to, but without, `end`. `cause` is why; empty for a usual join."""
+    """An interval, from `start` to before `end`, in which a machine has one activity.
+
+    `cause` says why; it is empty for a usual join.
+    """
 
     start: datetime
     end: datetime
@@ -38,9 +41,9 @@ class Timeline:
     """What each machine of a group does.
 
     Attributes:
-        names: of the machines. Empty for a provider without machines.
-        timezone: of the provider.
-        periods: in order. They end early if the machines are deleted.
+        names: the names of the machines. Empty for a provider without machines.
+        timezone: the time zone of the provider.
+        periods: the activities, in order of time. They end early if the machines are deleted.
         unanswered: when the provider has no answer, so that the machines stay as they are.
     """
 
@@ -72,10 +75,12 @@ class Timeline:
 
 
 def timelines(run: Run, causes: Mapping[str, Hashable] | None = None) -> tuple[Timeline, ...]:
-    """Return the groups by schedule, the largest first. Without machines, each provider has one.
+    """Return one timeline for each group of machines that behave alike, by schedule, the largest first.
 
-    A view that shows why machines wait gives `causes`: those that a cluster reports, by `namespace/name`.
-    Then only machines with the same causes, reported or simulated, share a group.
+    If the run has no machines, each provider gets a timeline.
+
+    A view that shows why machines wait passes `causes`: the causes that a cluster reports, by
+    `namespace/name`. Then only machines with the same causes, reported or simulated, share a group.
     """
     if not run.machines:
         return tuple(_of_provider(story) for story in run.providers)
@@ -131,7 +136,7 @@ def main_zone(groups: Iterable[Timeline]) -> str:
 
 
 def _course(story: MachineStory, changes: Sequence[Change]) -> Hashable:
-    """Return a value that is equal for the machines of one group."""
+    """Return a key that is equal for machines with the same provider and the same phase changes."""
     steps = tuple((each.at, each.after, each.decided_by) for each in changes)
     why = tuple(each.reason for each in changes if each.after in _OWN_CAUSE)
     return story.namespace, story.provider, story.moves, steps, why
@@ -146,7 +151,11 @@ def _waits_for_host(change: Change) -> bool:
 
 
 def _periods(story: MachineStory, of_group: Sequence[_Causes]) -> Iterator[ActivitySpan]:
-    """Yield the periods of a group's first machine. A cause that is only its own is marked as an example."""
+    """Yield the activities of a group's first machine, in order of time.
+
+    `of_group` has the causes of the group's machines. A cause that they do not all share is marked as an
+    example.
+    """
     changes = story.changes
     ends = [*(change.at for change in changes[1:]), story.end]
     for index, (change, end) in enumerate(zip(changes, ends, strict=False)):
@@ -166,7 +175,7 @@ def _periods(story: MachineStory, of_group: Sequence[_Causes]) -> Iterator[Activ
 def _without_answer(
     story: MachineStory, providers: Mapping[ProviderKey, ProviderStory], run: Run
 ) -> Iterator[Interval]:
-    """Yield when the provider that the machine has at the time gives no answer."""
+    """Yield the intervals in which the machine's provider of that time gives no answer."""
     turns = [(run.start, story.provider), *story.moves]
     for (start, key), end in zip(turns, [*(at for at, _ in story.moves), run.end], strict=True):
         provider = providers.get(key) if key else None
@@ -193,7 +202,7 @@ def _of_provider(story: ProviderStory) -> Timeline:
 
 
 def short_cause(change: Change, provider: str) -> str:
-    """Return the cause of a change, without what its line or heading has already.
+    """Return the cause of a change, without the words that its line or heading shows already.
 
     The provider's `Kind/name` is replaced by `its schedule`. Scripts read this in the table of `simulate`.
     """

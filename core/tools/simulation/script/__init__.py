@@ -1,1 +1,1 @@
-"""What if? `reading.py` checks the events of a script, and `effects.py` applies them."""
+"""The scripts of `simulate --script`: `reading.py` checks their events, and `effects.py` applies them."""

@@ -52,6 +52,7 @@ def change_machine(fake: FakeCluster, event: ScriptEvent) -> str:
 
 
 def _presence(fake: FakeCluster, event: ScriptEvent) -> str:
+    """Let the owner arrive or leave. Return why that has no effect; empty if it has one."""
     present = event.verb is Verb.PRESENT
     spec = fake.machine.spec
     fake.owner = fake.owner.with_presence(event.index, event.at, present=present)
@@ -60,6 +61,7 @@ def _presence(fake: FakeCluster, event: ScriptEvent) -> str:
 
 
 def _release(fake: FakeCluster) -> str:
+    """Release the machine from its reclaim. Return why that has no effect; empty if it has one."""
     machine = fake.machine
     if not (hold := reclaimed(machine)):
         return "no reclaim keeps the machine out at this time"
@@ -69,6 +71,7 @@ def _release(fake: FakeCluster) -> str:
 
 
 def _request(fake: FakeCluster, event: ScriptEvent) -> str:
+    """Write a reclaim request on the Node. Return why that has no effect; empty if it has one."""
     if reclaimed(fake.machine):
         return "the machine is reclaimed already"
     if not fake.machine.intent.reclaim_enabled:
@@ -93,6 +96,7 @@ def edited_hosts(machine: MachineView, events: Iterable[ScriptEvent]) -> Iterato
 
 
 def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
+    """Return the machine after a scripted edit of its spec. Raise InvalidSpec if the edit is refused."""
     spec = machine.spec
     meta = machine.metadata
     allowed = DEFAULT_GROUPS

@@ -11,7 +11,7 @@ from fivespot.core.values import TextEnum, short_repr
 
 
 class Verb(TextEnum):
-    """What an event does. Users do not write the verbs in ENDS."""
+    """What a scripted event does. The verbs that end an event, the values of `ENDS`, are not for users."""
 
     RECLAIM = "reclaim"
     RELEASE = "release"
@@ -32,12 +32,12 @@ class ScriptEvent:
     """One event for one object.
 
     Attributes:
-        index: of its entry in the script, from 0.
+        index: the position of its entry in the script, from 0.
         target: kind, namespace and name of the object.
-        timezone: of the object's schedule.
-        reason: of a reclaim.
+        timezone: the time zone of the object's schedule.
+        reason: the reason that a reclaim gives.
         spec: the merge patch of an edit.
-        active: the new answer.
+        active: the provider's new answer, for the verb `answer`.
         ignored: after a run, why the event had no effect; empty if it was applied.
     """
 

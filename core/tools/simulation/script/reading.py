@@ -57,6 +57,8 @@ def read_script(script: object, fleet: Fleet, start: datetime) -> tuple[ScriptEv
 
 
 class _Reader:
+    """Turns the entries of a script into events: it resolves their objects and times against a fleet."""
+
     def __init__(self, fleet: Fleet, start: datetime) -> None:
         self._start = self._previous = start
         self._providers = Providers(fleet.providers)
@@ -101,7 +103,10 @@ class _Reader:
                 yield attrs.evolve(event, at=end, verb=ENDS[verb])
 
     def _instant(self, entry: Mapping[str, Any], field: str, zones: set[str], since: datetime) -> datetime:
-        """Return a field's instant. Durations and weekdays count from `since`, hours from the last `at`."""
+        """Return the instant of the field `at` or `until` of an entry.
+
+        Durations and weekdays count from `since`. A time of day counts from the last `at` that was read.
+        """
         value = entry.get(field)
         if isinstance(value, datetime):
             return require_aware(value, f"script: {field}")
