@@ -61,7 +61,7 @@ class ClockRollback:
         return now
 
     async def happened(self) -> None:
-        """Return when the clock has been set back since a call of `now`, at most SLICE seconds later."""
+        """Wait until the clock is set back after a call of `now`. This is noticed within SLICE seconds."""
         while self._latest is None or self._latest - (start := self._read()[1]) < STEERING:
             await self._clock.sleep_until(self._clock.monotonic() + SLICE)
         self._latest = start

@@ -1,4 +1,4 @@
-"""Standard output and error of both commands: a terminal shows control characters, and obeys none."""
+"""Standard output and error of both commands. Control characters are escaped, so no terminal obeys them."""
 
 import contextlib
 import os

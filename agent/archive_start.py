@@ -47,7 +47,7 @@ class _Importer(zipimport.zipimporter):
 
 
 def _in_child(build: Callable[[], CodeType]) -> CodeType | None:
-    """Return code that a child process has compiled; None if it has failed."""
+    """Run `build` in a child process, and return the code that it compiles; None if the child fails."""
     reading, writing = os.pipe()
     with os.fdopen(reading, "rb") as result:
         with os.fdopen(writing, "wb") as output:
@@ -93,7 +93,10 @@ def _run() -> None:
 
 
 def _pin(path: str) -> None:
-    """Import from the open file from now on: zipimport opens the path again for each module."""
+    """Open the archive, and import through that descriptor from now on, even if the file is replaced.
+
+    Otherwise zipimport would open the path again for each module.
+    """
     pinned = f"/proc/self/fd/{os.open(path, os.O_RDONLY)}"
     if not os.path.exists(pinned):  # noqa: PTH110
         return

@@ -13,7 +13,10 @@ SETTINGS: Final = {"help_option_names": ["-h", "--help"]}
 
 @escaped_streams()
 def execute(commands: click.Group) -> None:
-    """Run the command of this process's arguments: 0 done, 1 failed with one message, 2 usage."""
+    """Run the command in this process's arguments, and turn its errors into a message and an exit status.
+
+    The status is 0 for success, 1 for a failure, and 2 for wrong usage.
+    """
     # After a closed pipe, click exits with 1, and replaces the stream with one that hides the error.
     output = sys.stdout
     try:
@@ -34,7 +37,10 @@ def execute(commands: click.Group) -> None:
 
 
 def _flush(output: TextIO | None) -> None:
-    """Write the rest, or drop it if the reader has gone, as `head` does. Python would report that at exit."""
+    """Flush the output, or discard it if the reader has closed the pipe, as `head` does.
+
+    Otherwise Python would report the broken pipe at exit.
+    """
     try:
         if output is not None:
             output.flush()

@@ -45,7 +45,7 @@ class Telemetry:
         self._stream.flush()
 
     def problem(self, part: str, problem: str, *, level: str = "error") -> None:
-        """Set what is wrong with a part of the agent; an empty text if it works."""
+        """Set what is wrong with a part of the agent, and log a change. An empty text means that it works."""
         if problem != self._problems.get(part, ""):
             self.log(level if problem else "info", problem or f"{part}: ok")
         self._problems[part] = problem

@@ -23,6 +23,7 @@ def delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
 
 
 def _delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
+    """Remove an object, or only mark it as deleted if it has finalizers or a grace period."""
     transient = _finalizer(options)
     item = world.current(target)
     _preconditions(target, item, options.get("preconditions") or {})
@@ -122,6 +123,7 @@ def _grace(target: ApiTarget, item: Object, info: int | None) -> int:
 
 
 def _preconditions(target: ApiTarget, item: Object, wanted: Object) -> None:
+    """Raise a Conflict if the object's uid or resourceVersion is not the `wanted` one."""
     if unknown := set(wanted) - {"uid", "resourceVersion"}:
         raise NotUnderstood(f"preconditions on {unknown}")
     kind = target.kind
@@ -149,7 +151,10 @@ def _preconditions(target: ApiTarget, item: Object, wanted: Object) -> None:
 
 
 def _collected(world: ApiWorld, target: ApiTarget, stored: Object, finalizer: str) -> None:
-    """Do the garbage collector's work for `Orphan`. Foreground deletion with dependents is not supported."""
+    """Do the garbage collector's work: remove owner references to `stored`, and then its `finalizer`.
+
+    Only the policy `Orphan` is supported. Foreground deletion with dependents raises NotUnderstood.
+    """
     uid = stored["metadata"]["uid"]
     for other in list(world.targets()):
         item = world.current(other)

@@ -11,7 +11,7 @@ Cause: TypeAlias = tuple[str, str, str]
 
 
 class Refused(Exception):  # noqa: N818 - the server refuses a request; this is no defect
-    """The server answers the request with this Status."""
+    """The server responds to the request with this Status."""
 
     def __init__(
         self,
@@ -39,11 +39,11 @@ class Refused(Exception):  # noqa: N818 - the server refuses a request; this is 
 
 
 class NotServed(Exception):  # noqa: N818
-    """The API has no such path. The answer is 404 in plain text, not a Status."""
+    """The API has no such path. The response is 404 in plain text, not a Status."""
 
 
 class NotUnderstood(Exception):  # noqa: N818
-    """The server does not support the request, so it cannot know the real server's answer."""
+    """The server does not support the request, so it cannot know the real server's response."""
 
 
 def label(group: str, plural: str) -> str:

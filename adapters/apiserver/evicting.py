@@ -14,7 +14,7 @@ _TWO = "This pod has more than one PodDisruptionBudget, which the eviction subre
 
 
 def evict(world: ApiWorld, target: ApiTarget, body: Object) -> Object:
-    """POST to a pod's eviction."""
+    """Handle a POST to a pod's `eviction`: delete the pod, unless a disruption budget refuses that."""
     version = body.get("apiVersion") or "policy/v1"
     kind = body.get("kind") or "Eviction"
     if (version, kind) != ("policy/v1", "Eviction"):
@@ -37,6 +37,7 @@ def evict(world: ApiWorld, target: ApiTarget, body: Object) -> Object:
 
 
 def _ask_budgets(world: ApiWorld, target: ApiTarget, pod: Object) -> None:
+    """Charge the eviction to the pod's disruption budget. Refuse it if the pod has several budgets."""
     budgets = [
         (key, budget)
         for key, budget in world.store.items(BUDGET.label)

@@ -1,4 +1,4 @@
-"""Answer an HTTP request: authenticate, authorize, and perform the operation."""
+"""Handle an HTTP request: authenticate, authorize, and perform the operation."""
 
 import logging
 from collections.abc import Callable, Mapping
@@ -71,7 +71,7 @@ class RequestHandler:
     async def _respond(
         self, request: web.BaseRequest, user: str | None, what: RequestInfo, content: Content
     ) -> web.StreamResponse:
-        """Answer a request. The tests override this to log and refuse requests, and to inject faults."""
+        """Return the response. The tests override this to log and refuse requests, and to inject faults."""
         try:
             if user is None:
                 raise unauthorized()
@@ -109,7 +109,7 @@ class RequestHandler:
 
 
 def status_response(code: int, body: Object, headers: Mapping[str, str] | None = None) -> web.Response:
-    """Return an object as the answer to a request."""
+    """Return an HTTP response with an object as its body."""
     content = msgspec.json.encode(body) + b"\n"
     return web.Response(
         status=code, body=content, headers={"Content-Type": "application/json", **(headers or {})}

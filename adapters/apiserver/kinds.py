@@ -28,10 +28,10 @@ class ApiKind:
         created_with_status: whether POST keeps the status despite its subresource, as a kubelet needs.
         selectable: the fields that field selectors may name.
         merging: the lists of built-in kinds that a strategic merge patch merges. It replaces all others.
-        schemas: of custom kinds, by version.
+        schemas: the OpenAPI schemas of a custom kind, by version.
         columns: the `additionalPrinterColumns` of custom kinds, by version.
         short: short names for kubectl.
-        categories: for `kubectl get`, such as `all`.
+        categories: the names of groups of kinds for `kubectl get`, such as `all`.
         stored_as: the kind in whose form the objects are stored, as `plural.group`; empty for the kind's own.
     """
 

@@ -74,6 +74,7 @@ def _write(start: Key, version: int) -> str:
 
 
 def _read(token: str) -> tuple[Key, int]:
+    """Decode a continue token into the key at which the list goes on, and the list's resourceVersion."""
     try:
         fields: Any = json.loads(base64.urlsafe_b64decode(token + "=" * (-len(token) % 4)))
         namespace, _, name = fields["start"].rpartition("/")

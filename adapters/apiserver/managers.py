@@ -1,7 +1,7 @@
 """The part of `managedFields` that 5-Spot reads: the manager and time of each spec field and annotation.
 
 Only updates of ScheduledMachines and Nodes are recorded. As on a real server, a manager takes the fields that
-it changes from the others, and a write that only removes fields leaves no time.
+it changes from the others, and a write that only removes fields records no time.
 """
 
 from fivespot.adapters.apiserver.errors import Object
@@ -31,6 +31,7 @@ def with_manager(old: Object, new: Object, manager: str, time: str) -> Object:
 
 
 def _fields(item: Object) -> dict[tuple[str, ...], object]:
+    """Return the values of an object's annotations and spec fields, by their paths in `fieldsV1`."""
     annotations = item["metadata"].get("annotations") or {}
     spec = item.get("spec") or {}
     return {
@@ -44,6 +45,7 @@ def _paths(tree: Object) -> set[tuple[str, ...]]:
 
 
 def _tree(paths: set[tuple[str, ...]]) -> Object:
+    """Return the paths as nested mappings, which is the form of `fieldsV1`."""
     tree: Object = {}
     for path in sorted(paths):
         below = tree

@@ -1,4 +1,4 @@
-"""Perform every request but watches, which are long-lived, and return the answer."""
+"""Perform every request but watches, which are long-lived, and return the response."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
@@ -44,7 +44,7 @@ _LIMIT = 3 * 1024 * 1024
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Content:
-    """The rest of a request: query, body, content type and accepted types."""
+    """The parts of a request beside its method and path: query, body, content type and accepted types."""
 
     query: Mapping[str, str]
     body: bytes
@@ -81,7 +81,7 @@ def target_of(world: ApiWorld, info: RequestInfo) -> ApiTarget:
 
 
 def perform(world: ApiWorld, info: RequestInfo, content: Content) -> tuple[int, Object]:
-    """Perform a request, and return the HTTP status and the answer.
+    """Perform a request, and return the HTTP status and the body of the response.
 
     Raises:
         Refused, NotServed: the request fails.
@@ -175,7 +175,7 @@ def _patch(target: ApiTarget, content: Content) -> Callable[[Object], Object]:
 
 
 def _known(target: ApiTarget, content: Content, body: Object) -> Object:
-    """Return the body. Refuse it if it has unknown fields and the client wants to know them."""
+    """Return the body. With `fieldValidation=Strict`, refuse it if it has unknown fields."""
     if content.query.get("fieldValidation") != "Strict":
         return body
     if fields := schemas.unknown(target.kind, target.version, body):

@@ -27,6 +27,7 @@ def operated(document: Any, operations: Any) -> Any:
 
 
 def _operate(document: Any, operation: Mapping[str, Any]) -> Any:
+    """Apply one operation of a JSON patch, in place if possible, and return the document."""
     kind = operation["op"]
     path = _pointer(operation["path"])
     match kind:

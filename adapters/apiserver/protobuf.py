@@ -59,6 +59,7 @@ def _object(body: bytes) -> Object:
 
 
 def _message(data: bytes, fields: Mapping[int, tuple[str, str]]) -> Object:
+    """Decode a protobuf message. `fields` has the name and the type for each field number."""
     decoded: Object = {}
     for number, value in _entries(data):
         name, kind = fields.get(number, ("", ""))
@@ -96,6 +97,7 @@ def _entries(data: bytes) -> Iterator[tuple[int, Any]]:
 
 
 def _varint(data: bytes, place: int) -> tuple[int, int]:
+    """Return the varint that starts at `place`, and the position after it."""
     value = 0
     for index, byte in enumerate(data[place : place + 10]):  # ten bytes hold 64 bits
         value |= (byte & 0x7F) << 7 * index

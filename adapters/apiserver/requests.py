@@ -37,8 +37,8 @@ class RequestInfo:
     Attributes:
         verb: get, list, watch, create, update, patch, delete.
         resource: the plural; the whole path if it names no resource.
-        namespace: empty for the whole cluster.
-        name: empty for collections.
+        namespace: the namespace in the path; empty for the whole cluster.
+        name: the name of the object; empty for collections.
         collection: whether the path ends without an object's name.
     """
 

@@ -77,9 +77,10 @@ def check(
     more: Callable[[Object], Sequence[Cause]],
     old: Object | None = None,
 ) -> None:
-    """Refuse an object that its schema does not allow. `more` returns causes if the schema has none.
+    """Refuse an object that its schema does not allow.
 
-    `old` is the object that it replaces.
+    If the schema finds no fault, `more` is called, and returns further causes to refuse the object. `old` is
+    the object that `item` replaces.
 
     Raises:
         Refused: the object is invalid; the Status lists every cause.
@@ -96,6 +97,7 @@ def check(
 
 
 def _shaped(schema: Object, value: Any) -> Any:
+    """Return a value with the schema's defaults, and without the fields that the schema does not know."""
     if isinstance(value, list):
         items = schema.get("items") or {}
         return [_shaped(items, item) for item in value]
@@ -122,6 +124,7 @@ def _shaped(schema: Object, value: Any) -> Any:
 
 
 def _wrong(schema: Object, value: Any, at: str) -> Iterator[Cause]:
+    """Yield a cause for each violation of the schema in a value. `at` is the value's path."""
     if value is None and schema.get("nullable"):
         return
     wanted = schema.get("type")
@@ -173,6 +176,7 @@ def _out_of_bounds(schema: Object, value: Any, at: str) -> Iterator[Cause]:
 
 
 def _twice(schema: Object, value: list[Any], at: str) -> Iterator[Cause]:
+    """Yield a cause for each duplicate item in a list of the type `set` or `map`."""
     keys = schema.get("x-kubernetes-list-map-keys")
     if schema.get("x-kubernetes-list-type") not in ("map", "set"):
         return

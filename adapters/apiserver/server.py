@@ -18,7 +18,7 @@ from fivespot.adapters.apiserver.writing import create
 
 
 class _Web(web.Server):
-    """Resets a connection whose handshake ends after the server has stopped."""
+    """An aiohttp server that resets a connection whose handshake ends after the server has stopped."""
 
     stopped = False
 

@@ -93,6 +93,7 @@ class ObjectStore:
         return lambda: self._listeners.remove(listener)
 
     def _changed(self, change: Revision) -> None:
+        """Add a change to the history, drop the oldest part of a long history, and call the listeners."""
         self._history.append(change)
         if len(self._history) > 2 * _KEPT:
             self.oldest = self._history[-_KEPT - 1].revision

@@ -43,8 +43,8 @@ def table(
     Args:
         target: the kind and its version.
         items: the objects.
-        metadata: of the list.
-        now: for ages.
+        metadata: the metadata of the list, such as its resourceVersion.
+        now: the time from which ages are computed.
         include: what each row has of its object: `Object`, `None`, or by default its metadata.
     """
     columns = _columns(target.kind, target.version)
@@ -134,6 +134,7 @@ def _columns(kind: ApiKind, version: str) -> tuple[Column, ...]:
 
 
 def _custom(column: Mapping[str, Any]) -> Column:
+    """Return the column for one entry of a CRD's `additionalPrinterColumns`."""
     path = column["jsonPath"]
     kind = column["type"]
 

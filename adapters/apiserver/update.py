@@ -72,6 +72,7 @@ def _prepared(target: ApiTarget, old: Object, item: Object) -> Object:
 
 
 def _check_change(world: ApiWorld, target: ApiTarget, old: Object, new: Object, given: Object) -> None:
+    """Raise Refused if an update changes an immutable field, or makes the object invalid."""
     was = old["metadata"]
     metadata = new["metadata"]
     fixed = ("uid", *(() if was.get("deletionTimestamp") else ("deletionTimestamp",)))

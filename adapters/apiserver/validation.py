@@ -102,6 +102,7 @@ def decodes(kind: ApiKind, item: Object) -> None:
 
 
 def _only_text(kind: ApiKind, field: str, values: Any) -> None:
+    """Refuse a mapping, such as the labels, if one of its values is not a string."""
     for value in (values or {}).values():
         if value is not None and not isinstance(value, str):
             actual = {bool: "bool", int: "number", float: "number"}.get(type(value), "object")
@@ -185,6 +186,7 @@ def check_event_change(kind: ApiKind, old: Object, new: Object) -> None:
 
 
 def _particular(kind: ApiKind, item: Object) -> list[Cause]:
+    """Return the violations of the rules that apply only to this built-in kind."""
     spec = item.get("spec") or {}
     if kind.label in ("configmaps", "secrets"):
         return [

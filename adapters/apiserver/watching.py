@@ -59,7 +59,7 @@ class Stream:
         self._queue.put_nowait(None)
 
     async def run(self, request: web.BaseRequest) -> web.StreamResponse:
-        """Answer the request. Return when the stream has ended."""
+        """Stream the watch events as the response to the request. Return when the stream has ended."""
         # The real server compresses a stream that begins with a whole list.
         self._packed = (
             self._bookmarks and not self._since and "gzip" in request.headers.get("Accept-Encoding", "")
@@ -94,6 +94,7 @@ class Stream:
         """Do nothing before the first frame. The tests override this to inject faults."""
 
     def _first_frames(self) -> list[bytes]:
+        """Return the first events: the changes since the requested version, else ADDED for each object."""
         store = self._world.store
         label = self.target.kind.label
         if self._since:
@@ -108,6 +109,7 @@ class Stream:
         return [*frames, self._bookmark(**{_INITIAL_END: "true"})] if self._bookmarks else frames
 
     async def _follow(self, end: float) -> None:
+        """Send each new change, and bookmarks if wanted, until the event loop's time is `end`."""
         loop = asyncio.get_running_loop()
         bookmark = self._next_bookmark(end)
         while True:
@@ -185,7 +187,10 @@ class Stream:
         await self._response.write(self._encoded(frame))
 
     def _encoded(self, data: bytes) -> bytes:
-        """Return the bytes to send, gzipped if accepted: as one file, or Go clients wait for the next."""
+        """Return the bytes to send, gzipped if the client accepts that.
+
+        All events form one gzip stream. With a stream for each event, Go clients would wait for the next one.
+        """
         return self._packer.compress(data) + self._packer.flush(zlib.Z_SYNC_FLUSH) if self._packed else data
 
 

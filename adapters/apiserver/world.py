@@ -15,8 +15,9 @@ class ApiTarget:
     """The object or collection that an operation concerns.
 
     Attributes:
-        namespace: empty for cluster-scoped objects, and for lists of all namespaces.
-        name: empty for collections.
+        namespace: the namespace in the path; empty for cluster-scoped objects, and for lists of all
+            namespaces.
+        name: the name of the object; empty for collections.
         subresource: `status`, `eviction`, or empty.
         manager: the field manager of a write; empty to record none.
     """

@@ -65,7 +65,10 @@ def exchange_calendar(
 
 
 def _widest(package: Any, name: str, first: date, last: date, beside: timedelta) -> tuple[Any, date, date]:
-    """Return a calendar of the package, and its range. The data of some exchanges end with a year."""
+    """Return an exchange's calendar and its range: `first` to `last`, widened by `beside` where possible.
+
+    The range cannot always be widened, because the data of some exchanges end with a year.
+    """
     for start, end in ((first - beside, last + beside), (first - beside, last), (first, last + beside)):
         with suppress(ValueError):
             return package.get_calendar(name, start=start.isoformat(), end=end.isoformat()), start, end

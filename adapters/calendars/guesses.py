@@ -73,6 +73,7 @@ def _refuse_two_zones(calendars: Sequence[Any]) -> None:
 
 
 def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str]:
+    """Yield each reason why an event would be misread. `seen` has earlier events, to find duplicates."""
     if "DTSTART" not in event:
         yield "it has no DTSTART"
         return

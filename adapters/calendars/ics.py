@@ -40,16 +40,17 @@ class EventFile:
     """The events of a file in a range of days.
 
     Attributes:
-        name: of the file, without its folder.
+        name: the name of the file, without its folder.
         source: the hash of the file, and the packages that read it.
-        events: in order and with their margins, without those that are cancelled or have no length.
+        events: the events in order and with their margins, without those that are cancelled or have no
+            length.
         cancelled: names of the cancelled ones.
         moments: names of those without length. With margins, they are in `events`, too.
         rounded: names of those that were lengthened to whole minutes, or to midnight.
         free: names of those that count although they are marked as free or tentative.
         unused: names and first dates of the file's events that have no occurrence in these days.
         unread: warnings on other parts of the file.
-        zone: of the whole days, and of the range of days.
+        zone: the time zone of the all-day events, and of the range of days.
         home: the zone that the file names; None if it names none, or several.
         home_is_guessed: whether `home` is only the zone of some events, and not that of the calendar.
         needs_zone: whether `zone` decides when an event is: it lasts whole days, or its times have no zone.

@@ -76,7 +76,7 @@ def _label(event: dict[str, str]) -> str:
 
 
 def _tidy(line: str) -> str:
-    """Return a line in the form of RFC 5545; nothing for a line that says nothing."""
+    """Return a line in the form of RFC 5545; an empty text for a time or a rule that has no value."""
     line = line.strip("\ufeff\x1a\0 \t")
     if (match := _LINE.match(line)) is None:
         return line

@@ -1,4 +1,4 @@
-"""How much an iCalendar file may hold. The packages would expand a rule without an end of time or memory."""
+"""Limits on the occurrences in an iCalendar file. The packages would expand a rule until memory runs out."""
 
 from collections.abc import Iterator, Sequence
 from datetime import date, datetime, time
@@ -9,9 +9,9 @@ from fivespot.adapters.calendars.guesses import lines_of, name_of
 
 MAX_BYTES: Final = 32 * 2**20
 MAX_OCCURRENCES: Final = 50_000
-"""Of all series in the asked years. An occurrence counts once for each of its days."""
+"""The most occurrences of all series in the requested years. Each counts once for each of its days."""
 MAX_SINCE_START: Final = 200_000
-"""Of all series from their starts, where the packages begin to count."""
+"""The most occurrences of all series from their starts, where the packages begin to count."""
 
 _CYCLE_YEARS: Final = 400
 """After these years, dates fall on the same weekdays again."""

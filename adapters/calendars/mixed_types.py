@@ -29,6 +29,7 @@ def unify_types(calendar: Any, zone: tzinfo) -> None:
 
 
 def _unify_edges(event: Any, home: tzinfo) -> None:
+    """Make DTSTART and DTEND dates in an event that is marked all-day; else give their times a zone."""
     edges = [event[name] for name in ("DTSTART", "DTEND") if name in event]
     if "DTEND" in event:
         event.pop("DURATION", None)
@@ -40,6 +41,8 @@ def _unify_edges(event: Any, home: tzinfo) -> None:
 
 
 def _unify_series(event: Any, start: date, home: tzinfo) -> None:
+    """Give EXDATE, RDATE, RECURRENCE-ID and each rule's UNTIL the type of the series' start."""
+
     def like_start(at: date, clock: time | None = None) -> date:
         if isinstance(start, datetime):
             return instant_meant(at, start.tzinfo or home, clock or start.time())

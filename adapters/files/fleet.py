@@ -68,7 +68,11 @@ def read_contents(
 
 
 def _add(contents: Contents, text: Text, *, is_alone: bool) -> None:
-    """Add the objects of a text. If it `is_alone` and empty, the commands report that as an error."""
+    """Add the objects and problems of one text to `contents`, or record that the file is skipped.
+
+    An empty text that `is_alone`, the only input, is not recorded as skipped: the commands report that as an
+    error.
+    """
     parts = [text.fault] if text.fault else list(_parts(text))
     values = [part[0] for part in parts if not isinstance(part, Problem)]
     if not any(map(is_meant_as_ours, values)):
@@ -91,7 +95,7 @@ def _add(contents: Contents, text: Text, *, is_alone: bool) -> None:
 
 
 def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
-    """Return whether a file without a readable object of ours is no manifest."""
+    """Return whether a file without a readable 5-Spot object is another tool's file, and not a manifest."""
     chart = is_in_chart(text.file)
     if broken:
         return not names_our_kind(text.content.decode("latin-1"), chart=chart)

@@ -79,6 +79,7 @@ def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Itera
 
 
 def _built(folder: Path) -> Text | Problem:
+    """Return the text that kustomize builds from a folder, or the Problem if that fails."""
     name = f"<kustomize {_name(str(folder))}>"
     try:
         return _decoded(name, build(folder, MAX_BYTES + 1))
@@ -89,7 +90,7 @@ def _built(folder: Path) -> Text | Problem:
 
 
 def _files(folder: str, seen: set[str], passed: list[Path]) -> Iterator[str | Problem]:
-    """Return the manifests below a folder, and what keeps others from being read.
+    """Yield the path of each manifest below a folder, and a Problem for an unreadable or empty folder.
 
     Add the real path of each visited folder to `seen`, and the entries that may be left out to `passed`.
     """

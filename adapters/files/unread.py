@@ -1,4 +1,4 @@
-"""What the reader of a folder passes over, although a user could expect it to be read."""
+"""Explain why an entry of a folder was skipped, if a user could expect it to be read."""
 
 import os
 import re
@@ -38,6 +38,7 @@ def why_unread(path: Path, read: Collection[str]) -> str | None:
 
 
 def _looks_like_ours(path: Path) -> bool:
+    """Whether the beginning of a file looks like a manifest of 5-Spot."""
     try:
         if not path.is_file():
             return False

@@ -74,7 +74,10 @@ def not_yaml(error: yaml.MarkedYAMLError, text: bytes, line: int) -> Unreadable:
 
 
 def _up_to(text: bytes, row: int) -> tuple[int, str]:
-    """Return the first row and the text of an excerpt up to `row`. The whole text may be megabytes."""
+    """Return an excerpt that ends with line `row`: the number of its first line, and its text.
+
+    Only an excerpt is decoded, because the whole text may be megabytes.
+    """
     start = next((match.start() for match in islice(re.finditer(b"(?m)^", text), row, None)), len(text))
     first = max(0, start - PIECE)
     excerpt = text[first:start] + text[start : start + PIECE].partition(b"\n")[0]

@@ -124,11 +124,12 @@ def _json_budget(text: bytes) -> int:
 
 
 def _is_listed_object(item: Any) -> bool:
-    """Whether an item of a List has a limit of its own."""
+    """Whether an item of a List is a Kubernetes object, and so has its own limit of MAX_VALUES."""
     return isinstance(item, dict) and "kind" in item and "metadata" in item
 
 
 def _has_huge_object(document: dict[str, Any]) -> bool:
+    """Whether the document, or any single object in its `items`, has more than MAX_VALUES values."""
     objects = [document]
     if isinstance(items := document.get("items"), list):
         others = [item for item in items if not _is_listed_object(item)]

@@ -25,7 +25,7 @@ class BusError(FivespotError):
 
 
 class _Connection(DBusConnection):  # type: ignore[misc]
-    """Each wait for an answer ends, also that for the bus's greeting, which jeepney does not limit."""
+    """A D-Bus connection with a timeout for every reply. jeepney sets none for the bus's greeting."""
 
     def send_and_get_reply(self, message: Message, *, timeout: float | None = None) -> Message:
         return super().send_and_get_reply(message, timeout=timeout or REPLY_TIMEOUT)
@@ -33,7 +33,7 @@ class _Connection(DBusConnection):  # type: ignore[misc]
 
 @contextmanager
 def connected(service: str, *, descriptors: bool = False) -> Iterator[DBusConnection]:
-    """Connect for the block, and raise each of its errors as a BusError that names the `service`."""
+    """Yield a connection to the system bus. Raise each error in the block as a BusError naming `service`."""
     address = "$DBUS_SYSTEM_BUS_ADDRESS"
     try:
         address = find_system_bus()
@@ -50,13 +50,13 @@ def connected(service: str, *, descriptors: bool = False) -> Iterator[DBusConnec
 
 
 def call(bus: DBusConnection, to: DBusAddress, method: str, signature: str = "", *arguments: Any) -> Any:
-    """Return the values of the answer, or raise DBusErrorResponse."""
+    """Call a D-Bus method, and return the values of its reply. Raise DBusErrorResponse for an error reply."""
     question = new_method_call(to, method, signature or None, arguments)
     return unwrap_msg(bus.send_and_get_reply(question))
 
 
 def value_of(bus: DBusConnection, owner: DBusAddress, name: str) -> Any:
-    """Return a property; None if the service lacks it, or its object."""
+    """Return a D-Bus property of the object `owner`; None if the property or the object does not exist."""
     try:
         return call(bus, owner.with_interface(PROPERTIES), "Get", "ss", owner.interface, name)[0][1]
     except DBusErrorResponse:

@@ -48,7 +48,7 @@ def host_processes(procfs: Procfs, name: str) -> Iterator[Path]:
 
 
 def remote_desktops(procfs: Procfs, matched: Collection[int]) -> list[tuple[str, int]]:
-    """Return the name and the uid of each server of a remote desktop, but for the processes of these ids."""
+    """Return the process name and the uid of each remote desktop server, except the pids in `matched`."""
     found = []
     for name in REMOTE_DESKTOPS:
         for folder in host_processes(procfs, name):
@@ -59,7 +59,10 @@ def remote_desktops(procfs: Procfs, matched: Collection[int]) -> list[tuple[str,
 
 
 def _times_of(environment: bytes | None, uid: int, gid: int) -> IdleTimes | None:
-    """Ask as the user of a GNOME, with the variables that choose its settings. None if that fails."""
+    """Return GNOME's idle times for a user; None if they cannot be read.
+
+    This runs `gsettings` as that user, with the variables of `environment` that select the settings.
+    """
     if environment is None:
         return None
     is_root = os.geteuid() == 0

@@ -10,7 +10,9 @@ from fivespot.adapters.node.files import kept_path, remove_leftovers, stage_file
 
 
 class FileSet:
-    """A change of files. `stage` needs all the space and the rights; the later steps only rename.
+    """A change of several files that can be reverted.
+
+    Only `stage` needs disk space and permissions to write; the later steps only rename.
 
     Args:
         wanted: the new content and mode of each file; None deletes it.
@@ -27,7 +29,7 @@ class FileSet:
         """Write the new files beside the old ones, and keep the old ones under a second name.
 
         Raises:
-            OSError: with the name of the file that cannot be changed.
+            OSError: a file cannot be changed. The error has its name.
         """
         for path, new in self._wanted.items():
             try:
@@ -76,6 +78,7 @@ def _make_folder(folder: Path) -> None:
 
 
 def _keep(path: Path) -> None:
+    """Keep the old file under `kept_path`, as a hard link or else as a copy."""
     try:
         os.link(path, kept_path(path), follow_symlinks=False)
     except PermissionError:  # a file system without hard links, or another user's file

@@ -58,9 +58,9 @@ def install(
 
     Args:
         program: the static file, or the archive.
-        config: None for an agent that follows its machine's spec.
-        unit: of the agent.
-        owner_first: whether to install the second service, or to remove it.
+        config: the content of `reclaim.toml`; None for an agent that follows its machine's spec.
+        unit: the text of the agent's systemd unit.
+        owner_first: whether to install the service `owner-first`, or to remove it.
         proxy: the content of `PROXY`.
         may_wait: whether a first installation may wait for the host to get a Python.
 
@@ -134,7 +134,11 @@ def file_problem(error: OSError) -> str:
 
 
 def open_folder() -> Path | None:
-    """Return a folder through which a user other than root could replace the program, or a home folder."""
+    """Return a folder above the installed program that is unsafe; None if there is none.
+
+    A folder is unsafe if a user other than root could replace the program through it, or if it is a home
+    folder.
+    """
     for folder in (*PROGRAM.parents, *(PROGRAM.parent.resolve() / PROGRAM.name).parents):
         if folder.exists():
             found = folder.stat()
@@ -185,6 +189,7 @@ def _states(unit: Path) -> set[str]:
 
 
 def _switch(files: FileSet, outdated: Sequence[Path], wanted: Sequence[Path], *, waits: bool) -> None:
+    """Stop the outdated services, put the new files in place, and enable and start the wanted services."""
     for path in outdated:
         if path not in wanted and path.exists():
             systemctl("disable", path.name)
@@ -249,7 +254,7 @@ def _tidy(*, follows: bool, owner_first: bool) -> None:
 
 @contextlib.contextmanager
 def _interruptible() -> Iterator[None]:
-    """Raise KeyboardInterrupt once, also when the terminal closes or the process is told to end."""
+    """In the block, turn the first SIGINT, SIGTERM or SIGHUP into KeyboardInterrupt; ignore later ones."""
 
     def interrupt(*_: object) -> None:
         _ignore_interrupts()

@@ -24,7 +24,7 @@ _QUEUE: Final = 64
 """Connections that the kernel holds for us. Each round can take all of them."""
 _THREADS_OF_USER: Final = 2
 _THREADS: Final = 8
-"""For all users but root, who must not wait for them."""
+"""The most threads for all users together, except root, who must not wait for other users."""
 _ONE_SECOND: Final = struct.pack("l", 1).ljust(16, b"\0")
 """A timeval, also for a 32-bit system with a time of 64 bits."""
 _PAUSE: Final = 0.1
@@ -65,9 +65,10 @@ def listen(path: Path) -> socket.socket:
 
 
 def serve(server: socket.socket, answer: Callable[[bytes, Caller], bytes]) -> NoReturn:
-    """Answer the callers that have sent their question, each in a thread. One answer begins in each round.
+    """Serve the socket forever: pass each request to `answer` in a thread, and send back the result.
 
-    Root goes first, and then the user with the fewest connections.
+    Each round of the loop starts one such thread. Root goes first, and then the user with the fewest
+    connections.
     """
     server.settimeout(0)
     waiting: dict[socket.socket, Caller] = {}
@@ -89,6 +90,7 @@ def serve(server: socket.socket, answer: Callable[[bytes, Caller], bytes]) -> No
 
 
 def _has_thread(uid: int, busy: Counter[int]) -> bool:
+    """Whether another request of this user may get a thread. `busy` counts the threads by uid."""
     return busy[uid] < _THREADS_OF_USER and (uid == 0 or busy.total() - busy[0] < _THREADS)
 
 
@@ -98,7 +100,7 @@ def _answer(connection: socket.socket, caller: Caller, answer: Callable[[bytes, 
 
 
 def _asking(waiting: dict[socket.socket, Caller]) -> list[socket.socket]:
-    """Return the connections that have a question. Close those whose caller has left without one."""
+    """Return the connections on which a request has arrived. Close those whose caller has left."""
     asking = []
     for connection in select.select(waiting, [], [], 0)[0]:
         with suppress(OSError):
@@ -131,7 +133,7 @@ def _accept(server: socket.socket, waiting: dict[socket.socket, Caller]) -> None
 
 
 def ask(path: Path, question: bytes, seconds: float = 20) -> bytes:
-    """Return the agent's answer. If the agent has no room for the connection, try again.
+    """Send a request to the agent, and return its response. If the agent drops the connection, try again.
 
     Raises:
         TimeoutError: an agent listens, but has not answered in time.

@@ -60,7 +60,7 @@ class MemoryLimits:
         self._owners = {group: party for group, party in groups.items() if party is Party.OWNER}
         self._bans = SwapBans(self._groups, state)
         self._rooms: dict[str, Room] = {}
-        """By their groups, of which "" is the host."""
+        """The last reading of each limited group, by its path. The key "" is the host."""
         self._exceeded: dict[Setting, int] = {}
         self.words = ""
         """What the heartbeat should say."""
@@ -107,13 +107,19 @@ class MemoryLimits:
         return written
 
     def restore(self) -> Values:
-        """Restore the last values of others, and return them. Raise FivespotError if one is refused."""
+        """Restore the limits and swap settings that other programs have last set, and return them.
+
+        Raise FivespotError if one is refused.
+        """
         set_flag_file(self._state / NO_LIMIT, on=False)
         write_state(self._state / SHORTAGE, None)
         return self._change({}, {})
 
     def _change(self, banned: Mapping[str, Party], wanted: dict[Setting, int]) -> Values:
-        """A limit takes time, and the end of a ban must not wait for it."""
+        """Apply the swap bans and then the memory limits, and return the written values.
+
+        The bans come first, because setting a limit takes time, and lifting a ban must not wait for that.
+        """
         try:
             bans = self._bans.hold(banned)
         finally:
@@ -121,7 +127,10 @@ class MemoryLimits:
         return {**bans, **limits}
 
     def _follow(self, group: str, own: OwnPods, current: int | None) -> tuple[dict[Setting, int], bool]:
-        """Return the limits for a group of pods and in it, and whether the owner stays out of swap."""
+        """Return the limits for a group of pods and for single pods in it, and whether to ban swap.
+
+        The ban is that for the owner's programs. This also updates the group's shortage, and `pause`.
+        """
         before = self._shortages[group]
         sizes = {}
         pods_in = {}
@@ -140,7 +149,10 @@ class MemoryLimits:
         return limits, memory.bans_swap(room, pods)
 
     def _measure(self, group: str) -> tuple[Room, MemoryUsage]:
-        """Return the tightest room of a group of pods, and the usage of the pods."""
+        """Return the `Room` with the least to spare for a group of pods, and the usage of the pods.
+
+        The candidates are the host, and each parent group that has a limit.
+        """
         before = self._groups.usage(group)
         rooms = {"": self._room("")}
         parent = group
@@ -154,6 +166,7 @@ class MemoryLimits:
         return min(rooms.values(), key=lambda room: room.spare(pods)), pods
 
     def _room(self, group: str, size: int = 0) -> Room:
+        """Return the memory of a group whose limit is `size`; that of the host if `group` is empty."""
         if group:
             return Room(size, self._groups.usage(group))
         meminfo = kernel_text(f"{self._proc}/meminfo")
@@ -165,6 +178,7 @@ class MemoryLimits:
         return any(uid not in own.uids and self._groups.runs(each) for uid, each in pods.items())
 
     def _report(self) -> None:
+        """Write the shortage to the file that the agent reads for its heartbeat; delete it without one."""
         every = self._shortages.values()
         named = frozenset([uid for it in every for uid in it.named])
         words = Heartbeat(memory_short=any(it.needed for it in every), pods_to_end=named).words
@@ -175,6 +189,7 @@ class MemoryLimits:
         self.words = words
 
     def _apply(self, wanted: dict[Setting, int]) -> Values:
+        """Write the wanted limits, restore the others, and return those that have changed."""
         current = self._limits(setting.group for setting in (*wanted, *self._originals.values))
         planned = memory.limit_changes(current, self._originals.values, wanted)
         # A group of cgroup v2 has its limit at once, but needs further writes until it fits.
@@ -194,6 +209,7 @@ class MemoryLimits:
             self._exceeded[setting] = limit
 
     def _require_controller(self, tops: Values) -> None:
+        """Raise FivespotError if a group of pods exists, but lacks the cgroup memory controller."""
         for setting in map(self._setting, self._shortages):
             if setting not in tops and (self._cpu / setting.group).is_dir():
                 raise FivespotError(

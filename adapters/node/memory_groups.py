@@ -45,12 +45,15 @@ class MemoryGroups:
         return memory.group_usage(self._charged(group), self.read(group, "memory.stat"), in_swap)
 
     def freed_by_end(self, group: str) -> int:
-        """Return what a pod holds. After its last process, only its deletion frees its tmpfs."""
+        """Return the bytes that ending the pod in this group would free.
+
+        Its tmpfs does not count once its last process has ended: only the pod's deletion frees that.
+        """
         usage = self.usage(group)
         return usage.held if not usage.shared or self.runs(group) else max(usage.held - usage.shared, 0)
 
     def has_limit(self, group: str) -> bool:
-        """Whether the kernel reclaims the memory of a group at some size."""
+        """Whether a group has a hard limit or a `memory.high`, at which the kernel reclaims its memory."""
         limits = (parse_weight(self.read(group, name)) for name in (self.limit_file, "memory.high"))
         return any(limit is not None and limit < _UNLIMITED for limit in limits)
 
@@ -75,7 +78,7 @@ class MemoryGroups:
         return has_processes(self.top / group)
 
     def exceeds(self, group: str, limit: int) -> bool:
-        """Whether a group has more than a limit, and a process that could end."""
+        """Whether a group uses more memory than `limit`, and still has a process that could be killed."""
         return self._charged(group) > limit and self.runs(group)
 
     def set_limit(self, group: str, limit: int | None) -> None:
@@ -97,10 +100,12 @@ class MemoryGroups:
         return int(self.read(group, "memory.current" if self.is_v2 else "memory.usage_in_bytes") or 0)
 
     def _press_v2(self, group: str, file: Path, limit: int) -> None:
-        """The write drops cache, ends a process, and then spins on the core that this needs to exit.
+        """Write a limit below the group's usage in cgroup v2, and interrupt the write after a short time.
 
-        A signal ends the write, and the limit stays. If the time was too short for a kill, it doubles.
-        A timer of processor time would not do: the kernel may send its signal only after the write.
+        The write drops cache, kills a process, and then spins on the core that this process needs to exit. A
+        signal ends the write, and the limit stays. If the time was too short for a kill, the next call gets
+        twice as long. A timer of processor time would not do: the kernel may send its signal only after the
+        write.
         """
         tries = memory.number(self.read(group, "memory.events"), "oom ")
         signal.signal(signal.SIGALRM, lambda *_: None)
@@ -114,7 +119,11 @@ class MemoryGroups:
         self._slice = _FIRST_SLICE if done else min(2 * self._slice, _LAST_SLICE)
 
     def _press_v1(self, group: str, file: Path, limit: int) -> None:
-        """The write only drops cache. A process ends when its group needs memory at its limit: need some."""
+        """Write a limit below the group's usage in cgroup v1, and provoke an OOM kill if that is refused.
+
+        The write itself only drops cache. The kernel kills a process only when the group needs memory at its
+        limit. So this sets the lowest limit that is accepted, and allocates memory in the group.
+        """
         try:
             file.write_text(str(limit))
         except OSError as error:
@@ -129,7 +138,10 @@ class MemoryGroups:
 
 
 def _allocate_in(group: Path) -> None:
-    """Use some memory in a group of cgroup v1, in a child process. The unit makes the kernel spare it."""
+    """Allocate memory in a group of cgroup v1, in a child process, to provoke an OOM kill there.
+
+    The kernel spares the child itself, because of the OOMScoreAdjust in our unit.
+    """
     if child := os.fork():
         if os.waitpid(child, 0)[1]:
             time.sleep(_TURN)

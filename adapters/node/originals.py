@@ -15,7 +15,7 @@ from fivespot.core.errors import FivespotError
 _MOST_BYTES: Final = 2**22
 _ROW: Final = re.compile(rb'\["[^\[\]]*\]')
 _NAME: Final = re.compile(rb"(?!\.\.$)[^/\0]{0,255}")
-"""Of a file or a folder, on a path that stays among the control groups."""
+"""A name of a file or a folder that cannot lead a path out of the control groups."""
 _LOSS: Final = "the settings whose original values it has lost cannot be restored; a reboot resets them"
 
 
@@ -23,8 +23,8 @@ class Originals:
     """The values to restore. The file exists only while there are some.
 
     Args:
-        file: if it is damaged, its intact values count.
-        known: the settings that it may have; None for those of any control group.
+        file: the file that stores them. If it is damaged, its intact values are still used.
+        known: the settings that the file may have; None for those of any control group.
     """
 
     def __init__(self, file: Path, known: Container[Setting] | None = None) -> None:
@@ -35,6 +35,7 @@ class Originals:
             write_state(file, None)
 
     def _parse(self, content: bytes) -> Values:
+        """Parse the file. If it is damaged, log that, and return the rows that are still valid."""
         with suppress(*WRONG_CONTENT):
             return dict(map(self._row, typed(json.loads(content), list)))
         DAMAGE.report(self._file, "its content is invalid", _LOSS)
@@ -45,6 +46,7 @@ class Originals:
         return values
 
     def _row(self, row: object) -> tuple[Setting, int | None]:
+        """Return the setting and the value in one row. Raise ValueError for an unsafe or unknown setting."""
         party, group, name, value = typed(row, list)
         setting = Setting(Party(party), typed(group, str), typed(name, str))
         parts = [*os.fsencode(group).split(b"/"), os.fsencode(name)]

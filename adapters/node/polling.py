@@ -6,7 +6,7 @@ from fivespot.adapters.node.procfs import Procfs
 
 
 class Polling:
-    """Announces each process that is new or has another command line than at the last reading.
+    """Reports each process that is new or has another command line than at the last reading.
 
     Every process is read each time, because a process keeps its pid when it executes another program.
 
@@ -41,4 +41,4 @@ class Polling:
         return self._changed.pop()
 
     def close(self) -> None:
-        """Nothing is open between two readings."""
+        """Do nothing: this detector keeps nothing open between two readings."""

@@ -36,7 +36,7 @@ class ProcConnector:
 
     Args:
         connection: a bound, non-blocking netlink socket. It is closed if the connector does not work.
-        own_pid: of this process in the proc file system that the agent reads.
+        own_pid: the pid of this process in the proc file system that the agent reads.
         decoder: returns the event in a datagram.
 
     Raises:
@@ -133,7 +133,10 @@ class ProcConnector:
             )
 
     def _expect_own_event(self, own_pid: int) -> None:
-        """Check that events have proc's pids: this process sets its own name again, which causes an event."""
+        """Raise DetectorUnavailable unless the kernel's events use the same pids as the proc that we read.
+
+        To cause an event with a known pid, this process sets its own name again.
+        """
         comm = Path("/proc/self/comm")
         # The kernel adds a line feed when the file is read, but does not remove one when it is written.
         comm.write_bytes(comm.read_bytes().removesuffix(b"\n"))

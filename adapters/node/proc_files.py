@@ -40,7 +40,10 @@ _OLD: Final[dict[str, frozenset[int]]] = {}
 
 @attrs.frozen
 class ProcessFiles:
-    """The files of one process. With the descriptor of its `folder`, a reused pid cannot mix two."""
+    """The files of one process in /proc.
+
+    If `folder` is a descriptor of its folder, all reads are of the same process, even if the pid is reused.
+    """
 
     root: str
     pid: int
@@ -59,7 +62,10 @@ class ProcessFiles:
         return parse_stat(guarded(self._name("stat"), lambda: self.content("stat")) or b"")
 
     def stat_or_none(self) -> Stat | None:
-        """Return the fields of `stat`; also None if the read hangs. The end of that exec is announced."""
+        """Return the fields of `stat`; None if the process has ended, or if the read hangs.
+
+        Such a read waits for an exec, and the kernel announces the process when that exec ends.
+        """
         try:
             return self.stat()
         except Hangs:
@@ -90,6 +96,7 @@ class ProcessFiles:
             return []
 
     def _limit(self) -> int:
+        """Return the number of waiting reads at which no read of this process's memory begins any more."""
         count = waiting()
         if count < LIMIT_OLD:
             _OLD.pop(self.root, None)
@@ -98,6 +105,7 @@ class ProcessFiles:
         return LIMIT_BLOCKED if count >= LIMIT_BLOCKED and self._is_blocked() else LIMIT_NEW
 
     def _is_blocked(self) -> bool:
+        """Whether a thread of the process is in uninterruptible sleep, and so may hold its memory lock."""
         stat = self.stat()
         if stat is None or stat.state == "D" or stat.threads <= 1:
             return stat is not None and stat.state == "D"
@@ -105,7 +113,7 @@ class ProcessFiles:
         return any(other is not None and other.state == "D" for other in others)
 
     def _program(self) -> tuple[int, bytes] | bool:
-        """Return what changes when the pid passes to another process, or to another program."""
+        """Return the start time and name, which change when the pid is reused or the program changes."""
         stat = self.stat()
         return stat is not None and (stat.started, stat.comm)
 
@@ -137,7 +145,10 @@ def list_pids(folder: str) -> list[int]:
 
 
 def _read(descriptor: int) -> bytes:
-    """Return at most MAX_CMDLINE bytes. proc returns large files in pieces; a short one may not be last."""
+    """Read at most MAX_CMDLINE bytes from a descriptor, and close it.
+
+    proc returns large files in pieces, and a short piece may not be the last one.
+    """
     try:
         data = b""
         while (room := MAX_CMDLINE - len(data)) and (piece := os.read(descriptor, min(_CHUNK, room))):

@@ -17,7 +17,9 @@ _COUNTERS: Final = (
 
 
 def processor_times(patterns: str, mount: Path = MOUNT) -> dict[str, float]:
-    """Return the seconds of each group that matches, without those inside another, and without pods.
+    """Return the processor time in seconds of each control group that matches `patterns`.
+
+    The groups of pods are left out, and so are groups inside another matching group.
 
     `patterns` has paths from the top of the hierarchy, with commas between them. `*` is a wildcard.
 
@@ -45,11 +47,13 @@ def processor_times(patterns: str, mount: Path = MOUNT) -> dict[str, float]:
 
 
 def _counted(mount: Path, pattern: str) -> dict[Path, float]:
+    """Return the processor seconds of the matching groups, from the first hierarchy that counts them."""
     each = (_times(mount / top, pattern, name, before, units) for top, name, before, units in _COUNTERS)
     return next(filter(None, each), {})
 
 
 def _times(top: Path, pattern: str, name: str, before: str, units: float) -> dict[Path, float]:
+    """Return the processor seconds of each matching group in one hierarchy. See `_COUNTERS`."""
     found = {}
     for group in _groups(top, pattern):
         # A group may end while it is read.
@@ -60,6 +64,7 @@ def _times(top: Path, pattern: str, name: str, before: str, units: float) -> dic
 
 
 def _groups(top: Path, pattern: str) -> list[Path]:
+    """Return the groups below `top` that match a glob pattern, except those of pods."""
     try:
         groups = [it.relative_to(top) for it in top.glob(pattern)]
     except (OSError, ValueError, LookupError):

@@ -42,7 +42,7 @@ class NamedProcess(NamedTuple):
 
 
 class Procfs:
-    """The processes of the proc mounted at `root`. Another than /proc may show another pid namespace.
+    """Reads the processes of the proc file system at `root`, which may show another pid namespace.
 
     A method waits for `workers.DEADLINE` when a read begins to hang. To go on meanwhile, call it in a `Job`.
     """
@@ -74,12 +74,12 @@ class Procfs:
         announced: bool = False,
         earlier: Earlier | None = None,
     ) -> Examined | None:
-        """Read a process and match it. Return None if the process has ended.
+        """Read a process and match it. Return its facts and the result; None if the process has ended.
 
         Most processes miss by name, after three files; the others are read completely. After a hit, the
-        executable is read again: if an exec has changed it in between, the answer is undecided. For a
-        process that ended unread, the result may be that of its fork. `earlier` is of a process that had
-        this pid.
+        executable is read again: if an exec has changed it in between, the result is undecided. For a process
+        that ended before it was read, the result may be that of its fork. `earlier` is the last hit of a
+        process with this pid.
         """
 
         def examine() -> Examined | None:
@@ -102,7 +102,10 @@ class Procfs:
         return call(examine)
 
     def _survivor(self, facts: ProcessFacts, matcher: Matcher, itself: Itself) -> Examined | None:
-        """Return a hit if an ended process has left a program running. The kernel announces no forks."""
+        """Look for a running child of a process that has ended, and return the match for it; else None.
+
+        The next pids are searched, because the kernel announces no forks.
+        """
         for pid in range(facts.pid + 1, facts.pid + 1 + _YOUNGER):
             other = self._stat(pid)
             if other is None or other.exiting or other.is_thread or other.started < facts.started:
@@ -118,9 +121,9 @@ class Procfs:
         return None
 
     def with_links(self, facts: ProcessFacts, matcher: Matcher) -> ProcessFacts:
-        """Add the paths in patterns that lead to the executable, as /usr/bin/java leads to a JDK.
+        """Return the facts with the patterns' paths that link to the executable, as /usr/bin/java to a JDK.
 
-        A path on a dead mount may lead to it, and in doubt the owner wins.
+        A path on a dead mount cannot be resolved. It counts as such a link, because in doubt the owner wins.
         """
         links = []
         hangs = facts.hangs
@@ -140,7 +143,10 @@ class Procfs:
         return real_path(path, host if os.access(host, os.X_OK) else b"")
 
     def hidden_problem(self) -> str:
-        """Return why other users' processes are hidden; empty if they are not. Process 1 always exists."""
+        """Return why other users' processes are hidden; empty if they are not.
+
+        The test is whether process 1 is visible, because that always exists.
+        """
         if self._exists(1, lambda _: True):
             return ""
         return f"{self.root} hides the processes of other users (hidepid); run as root, or add CAP_SYS_PTRACE"
@@ -162,6 +168,7 @@ class Procfs:
         return self._exists(pid, lambda stat: stat.started == started and not stat.is_dead)
 
     def _exists(self, pid: int, is_meant: Callable[[Stat], bool]) -> bool:
+        """Whether a process with this pid exists and satisfies `is_meant`. True also if the read hangs."""
         try:
             stat = call(ProcessFiles(self.root, pid).stat)
         except Hangs:
@@ -176,7 +183,9 @@ class Procfs:
             return None
 
     def fingerprints(self) -> dict[int, object]:
-        """Return a value for each process that changes with its program. One whose read is late is missing.
+        """Return a value for each pid that changes when the process executes another program.
+
+        A process whose read is slow is left out.
 
         One worker reads them all, because a change of threads costs more than a read. If it stalls, another
         one goes on with the rest.
@@ -221,7 +230,7 @@ class Procfs:
     def _complete(
         self, facts: ProcessFacts, files: ProcessFiles, *, with_lineage: bool = True
     ) -> ProcessFacts:
-        """Add the cgroup and the ancestors. Those of a pod's process are read only `with_lineage`."""
+        """Return the facts with cgroup and ancestors. A pod's process gets ancestors only `with_lineage`."""
         cpuset = files.content("cpuset")
         cgroup = files.content("cgroup")
         # The exit may have begun since the first reading.
@@ -290,6 +299,7 @@ def _names(files: ProcessFiles, *, announced: bool = False) -> ProcessFacts | No
 
 
 def _fingerprint(files: ProcessFiles) -> object:
+    """Return the command line; if that read hangs, the start time, name and executable instead."""
     try:
         return files.memory("cmdline")
     except Hangs:

@@ -13,7 +13,7 @@ def read_own_pods(path: Path) -> OwnPods:
 
 
 def read_shortage(path: Path) -> str:
-    """Return the words for the heartbeat; none if the file is missing or damaged."""
+    """Return the shortage report of `owner-first` for the heartbeat; empty if it is missing or damaged."""
     return (
         read_state(path, lambda it: it.decode("ascii"), "the cluster may not learn of a lack of memory") or ""
     )

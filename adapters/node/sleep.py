@@ -1,4 +1,6 @@
-"""Takes logind's locks, follows its stops, reads the lid, and suspends. Each function may raise BusError.
+"""Calls logind: for locks, signals about a suspend or a shutdown, the lid, and to suspend the host.
+
+Each function may raise BusError.
 
 Import it only when it is needed: the agent's memory is limited.
 """
@@ -42,20 +44,23 @@ class Inhibitor:
     descriptors: tuple[int, ...]
 
     def is_held(self) -> bool:
-        """Return whether logind still has the other end of each pipe."""
+        """Return whether logind still holds the locks. It does while it has the other end of each pipe."""
         poll = select.poll()
         for descriptor in self.descriptors:
             poll.register(descriptor, select.POLLERR)
         return not poll.poll(0)
 
     def close(self) -> None:
-        """End the locks."""
+        """Release the locks."""
         for descriptor in self.descriptors:
             os.close(descriptor)
 
 
 def block_sleep(why: str, *, blocks_idle: bool = False) -> Inhibitor:
-    """Return a lock against the idle timer. Root and an administrator's password still suspend the host."""
+    """Take a lock that prevents an idle suspend, and return it.
+
+    Root, and a user with an administrator's password, can still suspend the host.
+    """
     with connected("logind", descriptors=True) as bus, ExitStack() as taken:
         try:
             try:
@@ -74,7 +79,7 @@ def block_sleep(why: str, *, blocks_idle: bool = False) -> Inhibitor:
 
 
 def delay_stops() -> Inhibitor:
-    """Return a lock for whose end a suspend and a shutdown wait, at most for InhibitDelayMaxSec."""
+    """Take a lock that delays a suspend and a shutdown until its release, at most for InhibitDelayMaxSec."""
     with connected("logind", descriptors=True) as bus:
         try:
             return Inhibitor((_inhibit(bus, "sleep:shutdown", _WHY_DELAY, "delay").to_raw_fd(),))
@@ -83,14 +88,17 @@ def delay_stops() -> Inhibitor:
 
 
 def stop_signals() -> Iterator[StopSignal]:
-    """Subscribe to logind's signals about stops. Return them one by one, until the connection fails."""
+    """Subscribe to logind's signals about a suspend or a shutdown, and return an iterator of them.
+
+    The iterator raises BusError when the connection fails.
+    """
     signals = _subscribed_signals()
     next(signals)
     return signals
 
 
 def _subscribed_signals() -> Iterator[StopSignal]:
-    """The first value only says that no further signal is missed."""
+    """Subscribe, yield one dummy value to show that the subscription is active, then yield each signal."""
     signals: deque[Message] = deque()
     with connected("logind") as bus, bus.filter(MatchRule(type="signal"), queue=signals):
         for name in (_SLEEP, _SHUTDOWN):
@@ -118,7 +126,7 @@ def lid() -> Lid:
 
 
 def lid_takers() -> tuple[str, ...]:
-    """Return the programs that have taken the lid from logind. They do so on a host without a lid, too."""
+    """Return the programs that handle the lid instead of logind. They do so on a host without a lid, too."""
     with connected("logind") as bus:
         (locks,) = call(bus, manager(bus), "ListInhibitors")
     return tuple(who for what, who, *_ in locks if "handle-lid-switch" in what.split(":"))

@@ -40,11 +40,11 @@ DAMAGE: Final = DamageLog()
 
 
 def read_state(path: Path, parse: Callable[[bytes], _T], loss: str, most: int = 2**16) -> _T | None:
-    """Return what a file says; None if it is missing or damaged.
+    """Return the parsed content of a state file; None if it is missing or damaged. Damage is logged.
 
     Args:
-        path: of the file.
-        parse: raises one of `WRONG_CONTENT` for a damaged file.
+        path: the file to read.
+        parse: parses the content, and raises one of `WRONG_CONTENT` for a damaged file.
         loss: what the damage means for the user.
         most: the size limit in bytes.
     """
@@ -69,7 +69,9 @@ def read_state(path: Path, parse: Callable[[bytes], _T], loss: str, most: int = 
 
 
 def write_state(path: Path, content: bytes | None, mode: int = 0o644) -> bool:
-    """Replace a file; None deletes it. Return False if a folder with files is in its place: that stays.
+    """Replace a file, or delete it if `content` is None. Return whether that was possible.
+
+    A folder with files at this path is left alone, and the result is False.
 
     Raises:
         OSError: the write has failed for another reason.
@@ -95,13 +97,13 @@ def _is_free(path: Path) -> bool:
 
 
 def set_flag_file(path: Path, *, on: bool) -> None:
-    """Create or delete an empty file. It counts only if it `is_file`."""
+    """Create or delete an empty file that serves as a flag. Only a regular file counts as a set flag."""
     if not (on and path.is_file()):
         write_state(path, b"" if on else None)
 
 
 def typed(value: object, kind: type[_T]) -> _T:
-    """Return a stored value, or raise TypeError."""
+    """Return a value from a state file if its type is exactly `kind`; else raise TypeError."""
     if type(value) is not kind:
         raise TypeError(kind)
     return value

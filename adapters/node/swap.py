@@ -16,7 +16,7 @@ _INTERVAL: Final = 30.0
 
 
 class SwapBans:
-    """In cgroup v2, a limit of 0 for swap. In v1, a swappiness of 0.
+    """Keeps control groups out of swap: by a swap limit of 0 in cgroup v2, and a swappiness of 0 in v1.
 
     Args:
         groups: the control groups.
@@ -54,7 +54,11 @@ class SwapBans:
         return written
 
     def _of_owner(self, group: str) -> Iterator[str]:
-        """Without swap, a group with a limit would end its program. No new group may inherit the ban."""
+        """Yield the leaf groups at or below an owner's group that are to be kept out of swap.
+
+        A group with a memory limit is skipped: without swap, the kernel would kill its program. Only leaves
+        are chosen, so that no new group inherits the ban.
+        """
         if not self._groups.has_limit(group):
             inner = [
                 it for it in self._groups.groups_in(group) if self._groups.read(it, self._groups.limit_file)
@@ -62,7 +66,10 @@ class SwapBans:
             yield from (leaf for each in inner for leaf in self._of_owner(each)) if inner else (group,)
 
     def _of_pod(self, group: str) -> list[str]:
-        """In v1, a pod at its limit would be swapped for seconds. In v2, the kubelet gives it no swap."""
+        """Return the groups of a pod to keep out of swap: its own and its children in v1, none in v2.
+
+        In v1, a pod at its limit would be swapped for seconds. In v2, the kubelet gives it no swap.
+        """
         return [] if self._groups.is_v2 else [group, *self._groups.groups_in(group)]
 
     def _write(self, setting: Setting, value: int | None) -> None:

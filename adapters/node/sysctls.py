@@ -41,6 +41,7 @@ class Sysctls:
         return self._apply(leaving=True, pods_run=pods_run)
 
     def _apply(self, *, leaving: bool, pods_run: bool) -> Values:
+        """Record the originals when a kubelet has set its values, and restore them unless it runs pods."""
         texts = {setting: kernel_text(file) for setting, file in self._files.items()}
         current = {setting: int(text) for setting, text in texts.items() if text}
         originals = self._originals.values
@@ -68,6 +69,7 @@ class Sysctls:
         return bool(self._kubelet)
 
     def _configured(self) -> Values:
+        """Return the values after a boot, from the kernel's build options and command line, and sysctl.d."""
         root = self._root
         files = {file.name: file for name in _FOLDERS for file in (root / name).glob("sysctl.d/*.conf")}
         ordered = [files[name] for name in sorted(files)]

@@ -12,9 +12,9 @@ def systemctl(*arguments: str, may_fail: bool = False, root: str | None = None) 
     """Run systemctl, and return its output.
 
     Args:
-        arguments: of systemctl.
+        arguments: the arguments of systemctl.
         may_fail: whether to ignore a failure, for example because systemd may not know the unit.
-        root: the host's root folder, if this process has another. Then it must have only one thread.
+        root: the host's root folder, if this process has another. Then the process must have only one thread.
 
     Raises:
         FivespotError: systemd refuses.

@@ -51,7 +51,11 @@ def _match(it: Any) -> Match:
 
 
 def read_keep(folder: Path) -> Keep | None:
-    """Return the stored keep, or raise OSError. If 0.4.0 has changed the waiting end, that end counts."""
+    """Return the stored keep; None if there is none. Raise OSError if that fails.
+
+    An agent of 0.4.0 writes only the file `WAITING_NAME`. If that differs from the full record, its time is
+    used.
+    """
     path = folder / WAITING_NAME
     waiting = read_state(path, lambda it: stored_instant(it.decode().strip()), _KEEP_LOST)
     keep = read_state(folder / RECORD_NAME, _keep, _KEEP_LOST)
@@ -65,6 +69,7 @@ def read_keep(folder: Path) -> Keep | None:
 
 
 def _keep(content: bytes) -> Keep:
+    """Parse a stored keep. Drop its uptime if the host has rebooted since."""
     it = json.loads(content)
     uptime = it["uptime"] if it["boot_id"] == host_identity().boot_id != "" else None
     return Keep(

@@ -25,7 +25,9 @@ _COMMON: Final = (
 
 
 def set_timer(at: datetime | None) -> None:
-    """Replace the timer by one for this time; None only removes it. It ends with the agent's service.
+    """Replace the wake-up timer by one that fires at `at`; None only removes it.
+
+    The timer ends with the agent's service.
 
     Raises:
         BusError: systemd cannot be reached, refuses, or cannot start the timer.
@@ -89,6 +91,7 @@ def _state(bus: DBusConnection, name: str) -> str:
 
 
 def _await(done: Callable[[], bool], failure: str) -> None:
+    """Poll until `done` returns True. After REPLY_TIMEOUT, raise a BusError with the text `failure`."""
     deadline = time.monotonic() + REPLY_TIMEOUT
     while not done():
         if time.monotonic() > deadline:

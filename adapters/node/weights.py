@@ -82,6 +82,7 @@ class Weights:
         return self._apply(frozenset())
 
     def _apply(self, parties: frozenset[Party]) -> Values:
+        """Set the weights of `parties`, restore those of the others, and return the written values."""
         files = self._read_files()
         slices = self._slices()
         # A call of systemctl costs ten times as much as reading all files.
@@ -103,7 +104,11 @@ class Weights:
         return any(has_processes(self._folder("cpu", group)) for group in pods)
 
     def _slices(self) -> list[str]:
-        """Return systemd's groups. They lack a weight file until a slice needs its controller."""
+        """Return the groups that are systemd slices.
+
+        Their weights are read from systemd, too: a slice has no weight file until a slice needs its
+        controller.
+        """
         return [
             group
             for group in self._groups

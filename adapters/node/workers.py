@@ -41,7 +41,7 @@ class Hangs(Exception):  # noqa: N818 - it states a fact about the read
 
 
 class Busy(Exception):  # noqa: N818 - it states a fact about the read
-    """Another worker is in the same read. A job that lets this pass starts again after that read."""
+    """Another worker is in the same read. If a job does not catch this, it starts again after that read."""
 
 
 class _Attempt(Generic[T]):
@@ -81,7 +81,7 @@ class Job(Generic[T]):
         return self._attempt.is_queued
 
     def wait(self, seconds: float) -> bool:
-        """Return whether it has a result, after at most this time. Start it again if its read hangs."""
+        """Wait at most `seconds`, and return whether the job has a result. Restart it if its read hangs."""
         attempt = self._attempt
         if finished := attempt.running.acquire(timeout=seconds):
             attempt.running.release()
@@ -102,7 +102,10 @@ class Job(Generic[T]):
 
 
 def call(function: Callable[[], T]) -> T:
-    """Return the value of a function with guarded reads. Each new hang costs DEADLINE."""
+    """Run a function that uses `guarded` as a job, and return its value. Inside a job, call it directly.
+
+    Each read that begins to hang delays the result by DEADLINE.
+    """
     return function() if _CURRENT.attempt is not None else Job(function).result()
 
 
@@ -117,10 +120,10 @@ def guarded(
     """Return the value of a read that can hang. Call this in a job.
 
     Args:
-        name: of the read, such as its path.
-        read: does it.
+        name: identifies the read, for example by its path.
+        read: the function that performs the read.
         subject: returns what the name means now: a pid may pass to another process while a read hangs.
-        limit: do not begin while this many reads wait.
+        limit: the read does not begin while this many others wait.
 
     Raises:
         Hangs, Busy: the read was not begun.
@@ -148,7 +151,7 @@ def guarded(
 
 
 class _Pool:
-    """Daemon threads: those of `concurrent.futures` would be joined at the exit.
+    """A pool of daemon threads. Those of `concurrent.futures` would be joined at the exit.
 
     It uses plain locks, because the static agent lacks the compiled part of `queue`.
     """

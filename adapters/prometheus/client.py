@@ -52,7 +52,10 @@ class Prometheus:
         await self._session.close()
 
     async def run(self, query: Query) -> bool:
-        """Return the truth of a schedule's query. Raise QueryError if it fails or is for another server."""
+        """Return whether a schedule's query is true.
+
+        Raise QueryError if the query fails, or is meant for another server.
+        """
         if refusal := query.own_server.refusal(self._url):
             raise QueryError(reasons.PROMETHEUS_NOT_CONFIGURED, refusal)
         return await self.query(query.text, hold_if_empty=query.hold_if_empty)

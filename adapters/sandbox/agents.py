@@ -26,7 +26,7 @@ class Agents(Worker):
     """The node agents of one child cluster.
 
     Args:
-        owners: of the plain Nodes at the start, by the name of the Node.
+        owners: the owners of the plain Nodes at the start, by the name of the Node.
         real_agents: the Nodes with a real agent. The stand-in skips them: its answers would be false.
     """
 

@@ -160,7 +160,10 @@ def _plural(kind: str) -> str:
 
 
 def _applied(document: Mapping[str, Any], namespace: str) -> Object:
-    """Return the object that `kubectl apply` creates. One read from a cluster loses its version."""
+    """Return the object that `kubectl apply` would create from a document.
+
+    Its resourceVersion and managedFields are dropped, in case it was read from a cluster.
+    """
     dropped = ("resourceVersion", "managedFields")
     metadata = {key: value for key, value in document["metadata"].items() if key not in dropped}
     metadata |= {"namespace": namespace} if namespace else {}

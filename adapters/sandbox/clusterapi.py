@@ -79,7 +79,7 @@ class ClusterApi(Worker):
             await self._join(namespace, name)
 
     def _left(self, uid: str, *, going: bool) -> float:
-        """Return the seconds until the host has started, or stopped."""
+        """Return the seconds until a host has started, or stopped if `going`, counted from the first call."""
         now = self._clock.monotonic()
         return self._due.setdefault((uid, going), now + (self._remove if going else self._provision)) - now
 

@@ -74,6 +74,7 @@ class Kubelets(Worker):
             )
 
     async def _node(self, name: str, body: Object) -> None:
+        """Make the Node of a running host Ready if its join time is over; else reconcile it again then."""
         if is_ready(body) or (at := self._ready_at.get(name)) is None:
             return
         if (left := at - self._clock.monotonic()) > 0:

@@ -88,7 +88,7 @@ class IdleSelector(selectors.DefaultSelector):
     """Waits for sockets. While there is nothing else to do, it advances a clock.
 
     Attributes:
-        threads: those in which kr8s reads files. The clock waits for them.
+        threads: the threads in which kr8s reads files. The clock waits for them.
     """
 
     def __init__(self, clock: VirtualClock, speed: float | None) -> None:
@@ -145,7 +145,7 @@ class IdleSelector(selectors.DefaultSelector):
 
 
 class _AtOnce(ThreadPoolExecutor):
-    """Runs functions at once instead of in a thread, because the clock would not wait for it."""
+    """An executor that runs each function in the caller's thread. The clock would not wait for another."""
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         done: Future[T] = Future()

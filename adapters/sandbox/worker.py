@@ -46,6 +46,7 @@ class Worker(ABC):
     def _mark(
         self, resource: Resource, key: tuple[str, str], _old: Object | None, new: Object | None
     ) -> None:
+        """Remember the new state of a changed object and enqueue it, or forget a deleted one."""
         item = (resource, *key)
         if new is None:
             self._seen.pop(item, None)

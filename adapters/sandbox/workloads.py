@@ -49,6 +49,7 @@ class Workloads:
             self._store.remove(EVENTS, event)
 
     def _settle(self) -> None:
+        """Remove the not-ready taint from Ready Nodes, schedule pods, and update the disruption budgets."""
         self._planned = False
         nodes = {key[1]: node for key, node in self._store.items(NODE.label)}
         for name, node in nodes.items():

@@ -23,7 +23,7 @@ _BLOCKED: Final = frozenset({reasons.DRAIN_BLOCKED, reasons.NODE_DRAIN_FAILED, r
 
 
 class _Judged(NamedTuple):
-    """A machine and its troubles. While the machine is not edited, they change only when it is `due` back."""
+    """A machine with its cached troubles. They are valid until the machine changes, or until `due`."""
 
     view: MachineView
     troubles: Sequence[MachineTrouble]
@@ -140,7 +140,10 @@ def _fails_to_join(machine: _Judged) -> bool:
 
 
 def _sleeps_closed(machine: MachineView, found: MachineTrouble) -> bool:
-    """Whether a wanted Node sleeps. It counts only as not joining: a site can turn that one alert off."""
+    """Whether a trouble is that a closed plain Node is not Ready, as when its host sleeps.
+
+    The gauges count it only as a failure to join, so that a site can turn that one alert off.
+    """
     closed = bool(machine.intent.node_name) and not is_lent(machine.status)
     return closed and found.reason == reasons.NODE_NOT_READY
 
@@ -170,7 +173,10 @@ def _is_out_of_reach(status: ScheduledMachineStatus) -> bool:
 
 
 def _is_held(machine: MachineView) -> bool:
-    """Whether the provider cannot be read. A machine that is switched off and not lent does not need it."""
+    """Whether a machine needs its provider's answer, and the provider cannot be read.
+
+    A machine that is switched off and not lent does not need the answer.
+    """
     status = machine.status
     unread = status.spot_schedule is not None and not status.spot_schedule.resolved
     # Only status shows the kill switch of another machine with the same host.

@@ -40,6 +40,9 @@ ERROR_TYPES: Final = (
 
 
 def start_at_zero(metric: Counter | Histogram, *values: Iterable[object]) -> None:
-    """Create the missing series for all combinations of values. `values` has those of each label."""
+    """Create the missing series of a metric at 0, for all combinations of label values.
+
+    `values` has the possible values of each label, in order.
+    """
     for labels in product(*values):
         metric.labels(*labels)

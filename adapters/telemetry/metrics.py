@@ -49,9 +49,9 @@ class ScrapedGauge:
     """A gauge that is read at each scrape.
 
     Attributes:
-        name: without the prefix.
-        help: one sentence.
-        labels: their names.
+        name: the name of the metric, without the prefix.
+        help: the help text, as one sentence.
+        labels: the names of its labels.
         read: returns the current samples.
     """
 

@@ -35,9 +35,9 @@ async def serving(
     Args:
         registry: the metrics for /metrics.
         ready: returns the checks for /readyz.
-        address: to listen on.
-        metrics_port: of /metrics.
-        health_port: of /healthz and /readyz.
+        address: the address to listen on.
+        metrics_port: the port for /metrics.
+        health_port: the port for /healthz and /readyz.
 
     Raises:
         PortInUse: the server cannot listen on a port; the message says which, and what to do.
@@ -76,6 +76,7 @@ async def serving(
 
 
 async def _listen(stack: AsyncExitStack, address: str, port: int, paths: Mapping[str, Handler]) -> int:
+    """Serve these paths on a port until `stack` closes, and return the port's actual number."""
     app = web.Application()
     for path, handler in paths.items():
         app.router.add_get(path, handler)

@@ -1,4 +1,4 @@
-"""`5spot-agent match`: which processes of this machine would fire now, and which nearly would."""
+"""`5spot-agent match`: which processes of this machine match the program list, and which nearly do."""
 
 import functools
 import json
@@ -35,7 +35,7 @@ _BETWEEN_READINGS = 0.005
 
 @attrs.frozen
 class Found:
-    """A process that fires, is a near miss, or is undecided."""
+    """A process that matches, is a near miss, or is undecided."""
 
     facts: ProcessFacts
     answer: Hit | NearMiss | Undecided
@@ -150,6 +150,7 @@ def _pids(procfs: Procfs) -> list[int]:
 def _examine(
     procfs: Procfs, pid: int, matcher: Matcher, itself: Itself
 ) -> tuple[ProcessFacts, MatchResult] | None:
+    """Read and match one process, several times while it is undecided. Return None if it has ended."""
     examined = None
     for reading in range(_READINGS):
         if reading:
@@ -165,7 +166,7 @@ def _examine(
 
 
 def _order(process: Found) -> tuple[bool, bool, int]:
-    """Return the sort key: first the processes that fire, then the near misses."""
+    """Return the sort key: first the processes that match, then the near misses."""
     return not isinstance(process.answer, Hit), not isinstance(process.answer, NearMiss), process.facts.pid
 
 
@@ -185,6 +186,7 @@ def _table(surveyed: Survey) -> Iterator[str]:
 
 
 def _told(answer: Hit | NearMiss | Undecided) -> tuple[str, str, str]:
+    """Return the table's cells ANSWER, PATTERN and FIELD for one result."""
     match answer:
         case Hit(pattern, field):
             return "fires", _text(pattern), field.value
@@ -195,6 +197,7 @@ def _told(answer: Hit | NearMiss | Undecided) -> tuple[str, str, str]:
 
 
 def _notes(config: str, settings: AgentConfig, surveyed: Survey) -> Iterator[str]:
+    """Yield the summary and the warnings that follow the table."""
     fires = sum(isinstance(each.answer, Hit) for each in surveyed.found)
     near = sum(isinstance(each.answer, NearMiss) for each in surveyed.found)
     yield (

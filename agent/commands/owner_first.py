@@ -125,6 +125,7 @@ def _hold(part: str, hold: Callable[[], Values], telemetry: Telemetry) -> bool:
 
 
 def _report_waiting(state: Path, pods: Sequence[str], telemetry: Telemetry) -> None:
+    """Log once that the pods' control group does not exist yet, and again when it does."""
     waiting = (
         f"waiting for the control group {' or '.join(pods)}; if the pods are in another one, "
         "set --pods-cgroup"

@@ -15,7 +15,7 @@ _ARCHIVE: Final[str | None] = getattr(__spec__.loader, "archive", None)
 
 
 def own_file() -> bytes:
-    """Return this agent as one file: the static file if it is that, else the archive."""
+    """Return this agent as one file: the static file or archive that it runs from, else a new archive."""
     if _ARCHIVE:
         return Path(_ARCHIVE).read_bytes()
     from fivespot.agent.packaging.archive import build  # noqa: PLC0415 - saves memory in `run`

@@ -180,7 +180,7 @@ def command(
 
 
 def _file_to_watch(while_exists: str | None, telemetry: Telemetry) -> str:
-    """Return the file of --while-exists; empty without one."""
+    """Return the file of --while-exists; empty without one, or if a unit of 0.1.0 has passed it unasked."""
     if while_exists and is_old_by_hand(own_unit()):
         text = "the unit is from 0.1.0, so --while-exists is ignored; run `5spot-agent install` again"
         telemetry.log("warning", text)

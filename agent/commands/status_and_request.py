@@ -69,7 +69,10 @@ def request_command(until: str | None, socket: Path, proc_root: str, *, cancel: 
 
 
 def _seconds_of(text: str) -> int:
-    """Return the Unix seconds of --until. The running agent may have another time zone than its caller."""
+    """Parse --until, and return it as Unix seconds. Raise UsageError if it is invalid.
+
+    The command resolves the time itself, because the running agent may have another time zone.
+    """
     from fivespot.core.typed_time import parse_time  # noqa: PLC0415 - saves memory in `run`
 
     now = datetime.now(UTC)
@@ -86,6 +89,7 @@ def _seconds_of(text: str) -> int:
 
 
 def _ask(path: Path, question: bytes, procfs: Procfs) -> None:
+    """Send a command to the running agent, print its reply, and exit with 0 or 1."""
     try:
         ok, lines = json.loads(local_socket.ask(path, question))
     except TimeoutError:

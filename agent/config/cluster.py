@@ -87,6 +87,7 @@ def host_setups(
 
 
 def _problem(text: bytes) -> str:
+    """Return why a configuration is unusable, as the end of a message about its ConfigMap; else empty."""
     if not text:
         return (
             f" has no key {AGENT_CONFIG_KEY}, or does not exist; "
@@ -114,7 +115,7 @@ class _ConfigMap(ApiClient):
         return self.request(ApiRequest("list", "configmaps", *self._object), self._path, _configuration)
 
     def wait_for_change(self, version: str) -> None:
-        """Return when the ConfigMap changes, and after a minute."""
+        """Watch the ConfigMap from `version`. Return when it changes, or after a minute at the latest."""
         path = f"{self._path}&watch=true&resourceVersion={version}&timeoutSeconds={_WATCH}"
         self.request(ApiRequest("watch", "configmaps", *self._object), path, HTTPResponse.readline)
 

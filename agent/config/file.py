@@ -25,7 +25,7 @@ class ListFile:
 
 
 def load_armed(path: str) -> AgentConfig:
-    """Read a configuration that can match something.
+    """Read a configuration file that has at least one program or trigger.
 
     Raises:
         NothingToMatch: it has no pattern, or is not there.
@@ -56,7 +56,7 @@ def read(path: str) -> bytes:
 
 
 def parse_armed(data: bytes, path: str) -> AgentConfig:
-    """Return the configuration that was read from a path, if it can match something.
+    """Parse a configuration that has at least one program or trigger. `path` names it in errors.
 
     Raises:
         NothingToMatch: it has no pattern.

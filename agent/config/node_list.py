@@ -17,6 +17,7 @@ def read_copy(path: Path) -> str:
 
 
 def _usable_text(content: bytes) -> str:
+    """Return the text of a stored program list. Raise ValueError if the agent cannot use it."""
     try:
         parse_listed(text := content.decode())
     except UnusableConfig as error:
@@ -25,7 +26,7 @@ def _usable_text(content: bytes) -> str:
 
 
 def service_follows_node() -> bool:
-    """Whether a command without --config is about an installed agent that takes its list from its Node."""
+    """Whether --config is not given, and the installed agent takes its program list from its Node."""
     try:
         return not is_given("config") and follows_node(installed_unit("/"))
     except OSError:

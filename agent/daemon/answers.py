@@ -37,7 +37,10 @@ _ANSWER_TIMEOUT: Final = 3.0
 
 
 def open_socket(path: Path, telemetry: Telemetry) -> socket.socket | None:
-    """Return the agent's socket; None if it cannot have one, as in a pod. It still does all else."""
+    """Return the agent's listening socket; None if it cannot be opened, as in a pod.
+
+    Without the socket, only `status` and `request` are unavailable.
+    """
     try:
         server = local_socket.listen(path)
     except OSError as error:
@@ -48,7 +51,7 @@ def open_socket(path: Path, telemetry: Telemetry) -> socket.socket | None:
 
 
 class Answers:
-    """Turns a caller's question into an event, and answers with a view of the state after the next sync."""
+    """Handles `status` and `request` on the socket: sends an event, and replies after the next sync."""
 
     def __init__(self, daemon: Daemon, procfs: Procfs, telemetry: Telemetry) -> None:
         self._daemon = daemon
@@ -58,17 +61,23 @@ class Answers:
         self._desk_user = DeskUser()
 
     def serve(self, server: socket.socket) -> None:
-        """Answer in a thread."""
+        """Start a thread that serves the socket."""
         Thread(target=local_socket.serve, args=(server, self._encoded), name="owner", daemon=True).start()
 
     def answer(self, question: bytes, caller: Caller) -> CommandReply:
-        """Return the answer. What it confirms outlasts a restart of the agent."""
+        """Handle one command from the socket, and return the reply.
+
+        The state files are written first, so that what the reply confirms outlasts a restart of the agent.
+        """
         answer = self._status() if question == STATUS else self._change(question, caller)
         self._daemon.flush()
         return answer
 
     def _with_commands(self, answer: CommandReply, loan: Loan) -> CommandReply:
-        """Add how to end the pods by hand, after all other lines: a script may read those by position."""
+        """Append the commands that end the pods by hand, if the request has waited too long.
+
+        They come after all other lines, because a script may read those by position.
+        """
         if not loan.is_unanswered_too_long:
             return answer
         from fivespot.adapters.node import kubelet  # noqa: PLC0415 - saves memory in `run`
@@ -86,6 +95,7 @@ class Answers:
         return self._with_commands(CommandReply(ok=True, lines=lines), loan)
 
     def _change(self, question: bytes, caller: Caller) -> CommandReply:
+        """Handle `request`, `request --until` or `request --cancel`, if the caller is allowed to."""
         verb, _, seconds = question.partition(b" ")
         if question not in {REQUEST, CANCEL} and not (verb == KEEP and seconds.isdigit()):
             return CommandReply(ok=False, lines=["The running agent does not know this command."])
@@ -126,15 +136,20 @@ class Answers:
         return self._with_commands(by_hand.answer_to_until(loan), loan)
 
     def _request_keep(self, until: datetime, asker: Asker) -> tuple[int | None, Loan]:
-        """Return the uid of the user who overrules this request, if any, and the loan after it."""
+        """Send a keep, and wait for a sync. Return the uid of an overruling user or None, and the loan."""
         sent = self._store.send_and_sync(KeepRequested(until, asker), _ANSWER_TIMEOUT)
         return sent.state.keeping.overruled_by, self._loan_since(sent.at)
 
     def _loan_after(self, event: Event) -> Loan:
+        """Send an event, wait for a sync, and return the state of the loan."""
         return self._loan_since(self._store.send_and_sync(event, _ANSWER_TIMEOUT).at)
 
     def _loan_since(self, asked_at: float) -> Loan:
-        """Return the loan. Pods can lack a Node: after a failed reset, or with a wrong --node-name."""
+        """Return the state of the loan, for a command that arrived at the uptime `asked_at`.
+
+        Without a Node, also look for a kubelet or a pod. Pods can run without a Node after a failed reset, or
+        with a wrong --node-name.
+        """
         state = self._store.state
         runs_kubernetes = state.known.node is None and self._procfs.kubernetes_process() is not None
         return loan_of(state, self._store.clocks(), asked_at, runs_kubernetes=runs_kubernetes)

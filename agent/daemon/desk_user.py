@@ -7,7 +7,7 @@ from fivespot.core.agent.owner.sessions import Session, is_at_desk
 
 
 class DeskUser:
-    """Callers that ask at the same time share one call of logind."""
+    """Asks logind who is logged in at the screen. Concurrent callers share one call of logind."""
 
     def __init__(self) -> None:
         self._lock = Lock()
@@ -26,6 +26,7 @@ class DeskUser:
 
 
 def _read(found: list[Session]) -> None:
+    """Add logind's sessions to `found`; none if logind cannot be reached."""
     from fivespot.adapters.node.bus import BusError  # noqa: PLC0415 - saves memory
     from fivespot.adapters.node.logind import sessions  # noqa: PLC0415
 

@@ -22,7 +22,7 @@ class StateStore:
     """Runs the decision for each event. Nothing under its lock does I/O.
 
     Args:
-        state: the first one.
+        state: the initial state.
         enqueue: hands an action to the thread that performs it. It must not wait.
         clocks: reads the host's clocks.
     """
@@ -37,7 +37,7 @@ class StateStore:
         self._changed = Condition()
 
     def send(self, event: Event) -> AgentState:
-        """Decide on an event, and return the state after it."""
+        """Run the decision for an event, enqueue its actions, and return the new state."""
         with self._changed:
             self.state, actions = step(self.state, event, self.clocks())
             # Under the lock, so that each thread gets its actions in the order of their decisions.
@@ -47,7 +47,7 @@ class StateStore:
             return self.state
 
     def send_and_sync(self, event: Event, seconds: float) -> SentEvent:
-        """Decide on an event, and wait at most `seconds` for the end of a sync that began after it."""
+        """`send` an event, and wait at most `seconds` for the end of a sync that began after it."""
         with self._changed:
             sent = SentEvent(at=self.clocks().uptime, state=self.send(event))
             self._changed.wait_for(lambda: is_fresh(self.state, sent.at), seconds)

@@ -1,4 +1,4 @@
-"""Connects the decision to the threads that notice and perform."""
+"""Connects the agent's decision to the threads that send its events and perform its actions."""
 
 import functools
 from collections.abc import Callable, Iterable, Mapping
@@ -137,6 +137,7 @@ class Daemon:
             self.store.send_and_sync(StatusAsked(), _SYNC_TIMEOUT)
 
     def _enqueue(self, action: actions.Action) -> None:
+        """Hand an action to the thread that performs it."""
         if isinstance(action, actions.NodeCall):
             self._node.put(action)
         elif isinstance(action, actions.SleepCall):

@@ -33,8 +33,8 @@ class Access:
     """An API server, and the credentials for it.
 
     Attributes:
-        context: of the kubeconfig, or of the pod's ServiceAccount.
-        tls: with the server's authority and the client certificate; None for http.
+        context: the context of the kubeconfig, or of the pod's ServiceAccount.
+        tls: the TLS settings, with the server's authority and the client certificate; None for http.
         node_name: the Node that the client certificate belongs to; empty if it is not a kubelet's.
         fallback: the kubeconfig to try if this server does not answer; empty if there is none.
     """
@@ -69,6 +69,7 @@ def find_access(kubeconfig: str | None, places: Sequence[str] = _PLACES) -> Acce
 
 
 def _context(named: list[str], places: Sequence[str]) -> Context:
+    """Return the context of the `named` kubeconfigs, else of the pod, else of the first existing place."""
     if not named and (pod := in_cluster()) is not None:
         return pod_context(pod, ContextChoice())
     # A kubeconfig that appears later at a better place also makes the access outdated.
@@ -102,6 +103,7 @@ def _is_missing(path: str) -> bool:
 
 
 def _access(context: Context) -> Access:
+    """Return the access for a context. Raise NoAccess for an exec plugin or an https proxy."""
     if context.plugin is not None:
         raise NoAccess(
             f"{context.origin}: the agent does not support exec, because it starts no program; "

@@ -25,11 +25,11 @@ from fivespot.core.protocol.request import request_annotations
 
 T = TypeVar("T")
 _SECONDS: Final = 10.0
-"""For each step of a request. A request that takes longer is sent again."""
+"""The timeout for each step of a request. A request that takes longer is sent again."""
 _OPEN_SECONDS: Final = 1.0
-"""The same on a connection that was open already. After a suspend, it is dead without any sign."""
+"""The timeout on a reused connection. After a suspend, that connection is dead without any sign."""
 _PATCH_SECONDS: Final = 35.0
-"""For the answer to a patch on a new connection. A webhook may take 30, and a cancelled patch is lost."""
+"""The timeout for a patch on a new connection. A webhook may take 30 s, and a cancelled patch is lost."""
 _OK: Final = 200
 _CONFLICT: Final = 409
 
@@ -42,7 +42,7 @@ class ApiClient:
 
     Args:
         access: reads the credentials.
-        seconds: that each step of a request may take.
+        seconds: the timeout for each step of a request.
     """
 
     def __init__(self, access: Callable[[], Access], seconds: float = _SECONDS) -> None:
@@ -59,12 +59,12 @@ class ApiClient:
         decode: Callable[[HTTPResponse], T],
         patch: Mapping[str, Any] | None = None,
     ) -> T:
-        """Send a request, and return what `decode` makes of the answer.
+        """Send a request, and return what `decode` makes of the response.
 
         Args:
-            request: the request, for errors.
-            path: with its query.
-            decode: reads the answer. If it leaves a part of it, the connection is closed.
+            request: the verb and the resource, for error messages.
+            path: the URL path, with its query.
+            decode: reads the response. If it leaves a part unread, the connection is closed.
             patch: a merge patch; without one, the request is a GET.
 
         Raises:
@@ -97,6 +97,7 @@ class ApiClient:
         return result
 
     def _current_access(self) -> Access:
+        """Return the credentials for the next request: the fallback after a failure, new ones if outdated."""
         if self._access is not None and self._access.outdated():
             self.close()
         fallback = self._fallback
@@ -118,7 +119,7 @@ class NodeClient(ApiClient):
     """Reads and annotates one Node (`core.ports.ReclaimRequester`).
 
     Args:
-        name: of the Node; None takes it from the credentials, so it may change with each join.
+        name: the name of the Node; None takes it from the credentials, so it may change with each join.
         access: reads the credentials.
     """
 
@@ -154,7 +155,7 @@ class NodeClient(ApiClient):
         return self.patch(node_patch(node.uid, request_annotations(reason, at), node.resource_version))
 
     def keep(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
-        """Write the end of `request --until`, and return the Node. Raise Conflict if it has changed."""
+        """Write the end of `request --until`, and return the Node. Raise Conflict if the Node has changed."""
         return self.patch(keep_patch(node, until, now))
 
     def renew_heartbeat(self, node: NodeState, beat: Heartbeat, at: datetime) -> NodeState:
@@ -178,7 +179,11 @@ class NodeClient(ApiClient):
         return self._node_request("patch", path, patch)
 
     def _node_request(self, verb: str, path: str, patch: Mapping[str, Any] | None = None) -> NodeState:
-        """Send a request; if the open connection is silent, again on a new one. Both may safely arrive."""
+        """Send a request for the Node, and return the Node in the response.
+
+        If a reused connection times out, send the request again on a new one. It does no harm if both
+        requests arrive.
+        """
         request = ApiRequest(verb, "nodes", name=self.name)
         if self._connection is not None and self._connection.sock is not None:
             self._connection.sock.settimeout(_OPEN_SECONDS)
@@ -225,7 +230,7 @@ class _Connection(HTTPConnection):
         return tls.wrap_socket(plain, server_hostname=context.tls_server_name or self.host) if tls else plain
 
     def ask(self, path: str, patch: Mapping[str, Any] | None) -> HTTPResponse:
-        """Send a merge patch, or a GET if there is none."""
+        """Send a merge patch, or a GET if `patch` is None, and return the response."""
         context = self._access.context
         body = None if patch is None else json.dumps(patch).encode()
         headers = [("Accept", "application/json"), ("User-Agent", NODE_AGENT), *context.headers]
@@ -244,7 +249,7 @@ class _Connection(HTTPConnection):
 
 
 def _decoded(content: bytes) -> Mapping[str, Any] | str:
-    """Return a Status, or the text of an answer that is none."""
+    """Return the body of an error response: the Status if it is a JSON object, else its text."""
     text = content.decode(errors="replace")
     try:
         body = json.loads(text)

@@ -12,7 +12,9 @@ _NEXT_ATTEMPT: Final = 1.0
 
 
 def first_connection(connect: Callable[[], socket.socket], seconds: float) -> socket.socket:
-    """Start an attempt each second, and return or raise the first result. Slow attempts go on meanwhile.
+    """Call `connect` in a new thread each second, and return or raise the first result.
+
+    Slow attempts go on while the later ones start.
 
     Raises:
         TimeoutError: no attempt has ended after `seconds`.

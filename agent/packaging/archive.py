@@ -80,7 +80,7 @@ def _own_modules() -> dict[str, bytes]:
 
 
 def _source_of(name: str) -> Path | None:
-    """Return the file of a module; None if the name is that of something in a module."""
+    """Return the source file of a module; None if `name` is no module, but a function or class in one."""
     try:
         spec = find_spec(name)
     except ModuleNotFoundError:
@@ -89,7 +89,7 @@ def _source_of(name: str) -> Path | None:
 
 
 def _imports(node: ast.AST) -> Iterator[str]:
-    """Yield each name that is imported below a node, except for type checkers."""
+    """Yield each name that is imported below an AST node, except under `if TYPE_CHECKING`."""
     if isinstance(node, ast.Import):
         yield from (alias.name for alias in node.names)
     elif isinstance(node, ast.ImportFrom):
@@ -100,6 +100,7 @@ def _imports(node: ast.AST) -> Iterator[str]:
 
 
 def _sources(package: str) -> Iterator[tuple[str, bytes]]:
+    """Yield the path in the archive and the content of each source file of a package, without its tests."""
     first = _source_of(package)
     if first is None or first.suffix != ".py" or not first.is_file():
         raise FivespotError(
@@ -112,7 +113,10 @@ def _sources(package: str) -> Iterator[tuple[str, bytes]]:
 
 
 def _licences(name: str) -> Iterator[tuple[str, bytes]]:
-    """Yield the licence files of a distribution. A Linux distribution may have left only the name."""
+    """Yield the path in the archive and the content of each licence file of a Python distribution.
+
+    If a Linux distribution has removed these files, yield one with the licence's name from the metadata.
+    """
     # In a checkout, the first one may be the build's egg-info, which has no licence.
     found = list(metadata.distributions(name=name))
     for distribution in found:

@@ -20,7 +20,7 @@ class ReadNode:
 
 @attrs.frozen
 class WriteRequest:
-    """Request the host back, unless the Node has changed. `is_cached`: no read has preceded this call."""
+    """Write a reclaim request, unless the Node has changed. `is_cached`: this sync has not read `node`."""
 
     node: NodeState
     match: Match
@@ -53,14 +53,14 @@ NodeCall = ReadNode | WriteRequest | WriteKeep | WriteHeartbeat
 
 @attrs.frozen
 class ReadPower:
-    """Read the lid, the battery, the sleep lock, and perhaps the sessions: `PowerRead`."""
+    """Read the lid, the battery, the sleep lock, and perhaps the sessions. The result is `PowerRead`."""
 
     with_sessions: bool
 
 
 @attrs.frozen
 class TakeLock:
-    """Take a sleep lock, and then end the previous one, also after a failure: `LockAnswered`."""
+    """Take a sleep lock, then release the previous one, even on failure. The result is `LockAnswered`."""
 
     reason: str
     blocks_idle: bool = False
@@ -68,12 +68,12 @@ class TakeLock:
 
 @attrs.frozen
 class ReleaseLock:
-    """End the sleep lock."""
+    """Release the sleep lock."""
 
 
 @attrs.frozen
 class Suspend:
-    """Suspend the host: `SuspendAnswered`."""
+    """Suspend the host. The result is `SuspendAnswered`."""
 
     why: str
 
@@ -83,14 +83,14 @@ SleepCall = ReadPower | TakeLock | ReleaseLock | Suspend
 
 @attrs.frozen
 class SetTimer:
-    """Replace the timer that wakes the host; None only removes it: `TimerAnswered`."""
+    """Replace the timer that wakes the host; None only removes it. The result is `TimerAnswered`."""
 
     at: datetime | None
 
 
 @attrs.frozen
 class SetDelayLock:
-    """Take or end the lock that delays a suspend and a shutdown: `DelayLockAnswered`.
+    """Take or release the lock that delays a suspend and a shutdown. The result is `DelayLockAnswered`.
 
     From the first lock on, `StopAnnounced` and `StopEnded` are sent.
     """
@@ -164,7 +164,7 @@ class BeginScan:
 
 @attrs.frozen
 class FindKubernetes:
-    """Search the processes for a kubelet or a pod: `KubernetesSearched`."""
+    """Search the processes for a kubelet or a pod. The result is `KubernetesSearched`."""
 
 
 @attrs.frozen

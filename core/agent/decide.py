@@ -88,12 +88,12 @@ def start(
     """Return the state of an agent that starts. Its work begins with the first event.
 
     Args:
-        settings: its options.
-        clocks: the present.
+        settings: the options of the agent.
+        clocks: the current time.
         node_name: the name of its Node. The first call may replace it by the name in the credentials.
-        listed: the list of its file, or the text of the last `StoreList` if it follows its Node.
+        listed: the program list from its file, or the text of the last `StoreList` if it follows its Node.
         waiting: the matches of the last `StoreMatches`.
-        keep: that of the last `StoreKeep`.
+        keep: the keep of the last `StoreKeep`.
     """
     unread = f"Node {node_name} has not been read yet"
     actions: list[Action] = [] if settings.dry_run else [SetProblem("node", unread, "info")]
@@ -115,7 +115,10 @@ def start(
 
 
 def step(state: AgentState, event: events.Event, clocks: Clocks) -> StepResult:
-    """Return the state after an event, and the actions to perform. Each call must get its one result."""
+    """Return the state after an event, and the actions to perform.
+
+    The caller has to report the result of each action that has one, with exactly one event.
+    """
     before = state
     actions: list[Action] = []
     for handler in _HANDLERS[type(event)]:

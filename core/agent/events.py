@@ -25,7 +25,7 @@ class Tick:
 
 @attrs.frozen
 class Desktop:
-    """What logind shows.
+    """The state of the host's login sessions, as logind reports it.
 
     Attributes:
         problem: why no unlock would be noticed; empty if it would. None until logind has answered.
@@ -93,7 +93,7 @@ class ExecsLost:
 
 @attrs.frozen
 class ConfigRead:
-    """The list has changed. `config` is None if the new one is refused."""
+    """The program list has changed. `config` is None if the new one is refused."""
 
     config: AgentConfig | None
     problem: str = ""
@@ -101,7 +101,7 @@ class ConfigRead:
 
 @attrs.frozen
 class ShortageRead:
-    """`owner-first` has other words for the heartbeat."""
+    """`owner-first` reports a changed memory shortage. `words` is the text for the heartbeat."""
 
     words: str
 
@@ -124,12 +124,12 @@ class StopAnnounced:
 
 @attrs.frozen
 class StopEnded:
-    """The host has woken, or logind has given up the stop."""
+    """The host has woken, or logind has cancelled the suspend or the shutdown."""
 
 
 @attrs.frozen
 class StopSignalsLost:
-    """The connection for these two signals has ended."""
+    """The D-Bus connection that delivers `StopAnnounced` and `StopEnded` is lost."""
 
 
 # The owner's commands
@@ -168,7 +168,7 @@ class NodeRead:
 
 @attrs.frozen
 class NodeMissing:
-    """The cluster has no such Node. With `not_joined`, that text says why the host has no cluster."""
+    """The Node does not exist. If the host is in no cluster at all, `not_joined` says why."""
 
     name: str
     not_joined: str = ""
@@ -199,10 +199,10 @@ class CallFailed:
 
 @attrs.frozen(kw_only=True)
 class PowerRead:
-    """What limits a sleep lock, and whether logind has ours.
+    """The result of `ReadPower`: lid, battery and sessions, and whether logind still has our sleep lock.
 
     Attributes:
-        lid_takers: the programs that have taken the lid from logind. They are read with the sessions.
+        lid_takers: the programs that handle the lid instead of logind. They are read with the sessions.
         problem: why the sessions are unknown.
     """
 

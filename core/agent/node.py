@@ -26,9 +26,9 @@ class HostIdentity:
     """The ids that distinguish a host from others; empty if unknown.
 
     Attributes:
-        machine_id: of the installation (/etc/machine-id). Clones of a disk share it.
-        system_uuid: of the hardware. Some vendors give all computers of a series the same one.
-        boot_id: of the last boot. No two hosts share it.
+        machine_id: the id of the installation (/etc/machine-id). Clones of a disk share it.
+        system_uuid: the id of the hardware. Some vendors give all computers of a series the same one.
+        boot_id: the id of the last boot. No two hosts share it.
     """
 
     machine_id: str = ""
@@ -41,22 +41,23 @@ class NodeState:
     """The parts of a Node that the agent uses.
 
     Attributes:
-        uid: of the Node.
-        resource_version: of this state.
+        uid: the Node's `metadata.uid`.
+        resource_version: the resourceVersion at which the Node was read.
         labelled: whether it has the label that asks for an agent.
         requested: whether it carries a reclaim request.
-        identity: of its host.
-        reason: of the request.
+        identity: the ids of its host, from `status.nodeInfo`.
+        reason: the reason in the reclaim request; empty without one.
         cordoned: whether it takes no new pods.
-        heartbeat: the last one that an agent has written.
-        config: the list that the controller has written; empty without one.
+        heartbeat: the last heartbeat that an agent has written.
+        config: the program list that the controller has written; empty without one.
         age: whole seconds since its creation, by the API server's clock; 0 if unknown.
         closed: whether it stays registered, and is not lent now.
         lent_since: the value of the annotation; empty unless the Node stays registered, and is lent.
         lent_for: whole seconds from `lent_since` to the API server's time; None if unknown.
         requested_at: the time in the request.
         hold: the cause of the hold that keeps it closed.
-        pods: those of borrowers that it has although it is closed; None if the controller reports none.
+        pods: the state of the borrowers' pods that remain on a closed Node; None if the controller reports
+            none.
         managed: whether a machine may act on it. Otherwise no controller answers a request.
         claimed: whether a machine lends it by `spec.node`.
         away_for: `spec.reclaim.awayFor` of its machine.
@@ -105,7 +106,7 @@ class NodeState:
 
     @property
     def wants_timer(self) -> bool:
-        """Whether it names a time for the timer of `wakeUp`."""
+        """Whether the Node has `wake-at` or `recheck-at`, and so asks for a wake-up timer."""
         return self.wake_at is not None or self.recheck_at is not None
 
     def is_asked(self, now: datetime) -> bool:
@@ -130,7 +131,10 @@ class _Metadata(NamedTuple):
 def node_state(
     node: Mapping[str, Any], server_time: datetime | None = None, host_time: datetime | None = None
 ) -> NodeState:
-    """Read a Node object of the API server, which has answered at these times."""
+    """Return the `NodeState` of a Node object from the API server.
+
+    `server_time` and `host_time` are the time of the response on the two clocks. They give the skew.
+    """
     skew = server_time - host_time if server_time and host_time else timedelta()
     skew = skew if abs(skew) > _SAME_TIME else timedelta()
 

@@ -51,8 +51,8 @@ class Settings:
     """The options of `5spot-agent run` that rules depend on.
 
     Attributes:
-        host: the identity that the Node has to match; None compares nothing.
-        list_file: the path of the list; None if the agent takes the list from its Node.
+        host: the identity that the Node has to match; None skips this check.
+        list_file: the path of the program list; None if the agent takes the list from its Node.
         dry_run: whether the agent has no cluster.
         once: whether it ends after one scan. Then it writes no heartbeat, and sets no lock or timer.
         while_exists: the file without which the agent removes itself; empty for none.
@@ -74,7 +74,7 @@ class KnownNode:
     """What the API server has last said about the Node (`rules/node_sync.py`).
 
     Attributes:
-        node: None if there is none, or if it has not been read.
+        node: the Node at its last read; None if there is none, or if it has not been read.
         mismatch: why it is not the Node of this host; empty if it is.
         absence: why there is no Node; empty if there is one, or if that is unknown.
         is_deleted: whether the cluster itself has said that there is none.
@@ -96,17 +96,17 @@ class KnownNode:
 
 @attrs.frozen(kw_only=True)
 class Sync:
-    """The calls of the API server (`rules/node_sync.py`).
+    """The progress of the agent's read and writes of its Node (`rules/node_sync.py`).
 
     Attributes:
-        call: the one in flight.
+        call: the API call in flight; None if there is none.
         begun_at: when the present sync began.
-        matches: those that waited then.
+        matches: the matches that were waiting at `begun_at`. The present sync handles only these.
         fresh_as_of: when the last finished sync began.
         is_urgent: whether something has happened since `begun_at` that needs another sync.
         due_at: when the next sync begins without such a cause.
         not_before: the end of a pause that also delays an urgent sync.
-        failures: the failed syncs in a row that had something to deliver.
+        failures: how many syncs in a row have failed while a request or a keep was waiting.
         online_since: the end of the first sync after the last failure.
         tick_at: the time of the last `ScheduleTick`.
     """
@@ -147,7 +147,7 @@ class Keeping:
     """The owner's `request --until` (`rules/keeps.py`).
 
     Attributes:
-        keep: the last request until a Node has it, and from then on the Node's.
+        keep: the owner's last `--until` or `--cancel` until a Node has it; from then on, the Node's keep.
         has_plain_node: whether the host is known to stay in its cluster.
         overruled_by: the uid of the user whose later end has outlasted the last request.
         has_failed: whether the last write has failed.
@@ -163,14 +163,14 @@ class Keeping:
 
 @attrs.frozen(kw_only=True)
 class Scans:
-    """The list, and how far the running processes were compared with it (`rules/scans.py`).
+    """The program list, and how far the running processes were compared with it (`rules/scans.py`).
 
     Attributes:
-        config: the list in force.
+        config: the program list that the agent uses now.
         node_text: the last text of the Node's list, also if it was refused.
         list_is_new: whether no whole scan has begun with `config`.
-        loan_id: that of the last whole scan; None if the agent has been disarmed since.
-        result: the last scan's part of a heartbeat; None if no scan counts.
+        loan_id: the Node's `loan_id` at the last full scan; None if `is_armed` has been false since.
+        result: what the last scan contributes to a heartbeat; None if there is no valid scan.
         finished_at: when that scan has ended.
         due_at: when the next regular scan begins.
         hidden: why the last scan could not see all processes; empty if it could.
@@ -193,7 +193,7 @@ class Watch:
     Attributes:
         usage: the processor time of the owner's programs.
         load_problem: why that was not measured; empty if it was. None if the agent has not tried.
-        unread_arguments: as in `HostChecked`.
+        unread_arguments: why the arguments of processes are not read; empty if they are.
         progress_at: the `Clocks.awake` until which every read of the host has ended.
         checked_at: the time of the check; None before the first.
         problems: the parts of /readyz that the check has reported, with their texts.
@@ -211,13 +211,14 @@ class Watch:
 
 @attrs.frozen(kw_only=True)
 class Heartbeats:
-    """The heartbeats (`rules/heartbeats.py`).
+    """When and what the agent has last written as its heartbeat (`rules/heartbeats.py`).
 
     Attributes:
-        shortage: the words of `owner-first`.
-        tried: the last one that the agent has tried to write since the last scan.
-        renew_at: when an unchanged one is written again.
-        expects_loan_until: until then, the answer that the owner is away will probably begin a loan.
+        shortage: the memory shortage that `owner-first` reports, as text for the heartbeat.
+        tried: the last heartbeat that the agent has tried to write since the last scan.
+        renew_at: when an unchanged heartbeat is written again.
+        expects_loan_until: until when a loan is likely to begin, because the agent has just reported that the
+            owner is away.
     """
 
     shortage: str = ""
@@ -233,14 +234,14 @@ class SleepLock:
     Attributes:
         state: what logind has confirmed.
         wanted: what cluster and owner asked for at the last check, regardless of lid and battery.
-        call: the one in flight.
+        call: the call of logind in flight; None if there is none.
         checked_at: the time of the last check; None while no checks are needed.
         due_at: when the next check begins.
         kept_awake: whether the agent's lock or timer has kept the host awake until that check.
-        owed_since: since when the agent owes the host a sleep.
+        owed_since: since when the agent has to make up for a suspend that it has prevented.
         lease: the Node's `awake-until`, by the cluster's clock.
         lease_seen_at: when the agent has first seen that value.
-        lid: at the last check; None if it may have been closed unnoticed.
+        lid: the state of the lid at the last check; None if it may have been closed unnoticed.
         blocks_idle: whether the last lock was to stop Plasma's idle timer, too.
         sessions_due_at: when a check reads the sessions again.
     """
@@ -265,8 +266,8 @@ class WakeTimer:
 
     Attributes:
         at: the time in the last `SetTimer`.
-        in_flight: whether that has had no answer yet.
-        problem: why it has failed; empty if it has not.
+        in_flight: whether the result of that `SetTimer` is still missing.
+        problem: why that `SetTimer` has failed; empty if it has not.
         failures: the failures in a row.
         retry_at: when to try again after a failure.
     """
@@ -286,7 +287,7 @@ class HostStop:
         announced_at: the time of logind's signal; None while the host is not about to stop.
         alarm: what the last suspend has added to the timer.
         has_lock: whether the agent holds the delay lock, or has just asked for it.
-        in_flight: whether the last `SetDelayLock` has had no answer yet.
+        in_flight: whether the result of the last `SetDelayLock` is still missing.
         problem: why the last lock was refused; empty if it was not.
         retry_at: until when the agent holds no lock, after a refusal or a lost connection.
     """
@@ -349,7 +350,7 @@ class AgentState:
 
     @property
     def is_armed(self) -> bool:
-        """Whether, by the last read, pods may run that a new request would end."""
+        """Whether a new reclaim request would end pods, judging by the last read of the Node."""
         node = self.node
         return node is not None and not node.requested and not node.is_idle
 
@@ -361,7 +362,7 @@ class StepResult(NamedTuple):
     actions: tuple[Action, ...] = ()
 
     def after(self, *earlier: Action) -> "StepResult":
-        """Return this step with other actions before its own."""
+        """Return this result with the actions `earlier` in front of its own."""
         return StepResult(self.state, (*earlier, *self.actions))
 
 

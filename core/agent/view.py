@@ -1,4 +1,4 @@
-"""The agent's state as its owner sees it. `owner/status.py` and `owner/by_hand.py` have the words."""
+"""The agent's state as its owner sees it. `owner/status.py` and `owner/by_hand.py` have the messages."""
 
 import math
 from datetime import datetime
@@ -19,12 +19,15 @@ _JUST_NOW: Final = 3.0
 
 
 def is_fresh(state: AgentState, asked_at: float) -> bool:
-    """Whether a sync has ended that began at this uptime or later."""
+    """Whether a sync with the API server has finished that began at the uptime `asked_at` or later."""
     return state.sync.fresh_as_of >= asked_at
 
 
 def was_requested(state: AgentState) -> bool:
-    """Whether the Node has a request, or has had one of this agent. A controller may remove it at once."""
+    """Whether the Node has a reclaim request, or this agent has written one earlier.
+
+    The second case matters because a controller may remove the request at once.
+    """
     node = state.known.node
     return state.requests.written_at > -math.inf or (node is not None and node.requested)
 
@@ -33,8 +36,8 @@ def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernet
     """Return what the agent knows about the loan.
 
     Args:
-        state: of the agent.
-        clocks: the present.
+        state: the state of the agent.
+        clocks: the current time.
         asked_at: the uptime of the user's question. What the agent has read before may be wrong by now.
         runs_kubernetes: whether a kubelet or a pod runs although the agent has no Node.
     """
@@ -84,6 +87,7 @@ def status_of(state: AgentState, clocks: Clocks, loan: Loan) -> list[str]:
 
 
 def _shown_node(state: AgentState) -> NodeState | None:
+    """Return the Node for `status`. A plain Node that is not claimed again yet counts as unmanaged."""
     node = state.known.node
     # A plain Node may register again with the agent's label, and then looks like one of Cluster API.
     if node is not None and state.keeping.has_plain_node and not (node.is_plain or node.claimed):
@@ -92,6 +96,7 @@ def _shown_node(state: AgentState) -> NodeState | None:
 
 
 def _waiting_until(state: AgentState, clocks: Clocks) -> datetime | None:
+    """Return the end of a `request --until` that has yet to reach the Node; None if there is none."""
     node = state.known.node
     # A Node that has registered again gets the keep only after its machine has claimed it.
     is_unclaimed = node is not None and not node.is_plain and node.kept_until is None

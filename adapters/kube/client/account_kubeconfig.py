@@ -45,6 +45,7 @@ async def account_kubeconfig(gateway: Gateway, context: Context) -> str:
 
 
 async def _token_data(gateway: Gateway) -> dict[str, str]:
+    """Return the data of the controller's token Secret. Wait until Kubernetes has filled in the token."""
     for _ in range(_TOKEN_TIMEOUT):
         try:
             data: dict[str, str] = (await gateway.get(SECRETS, SYSTEM_NAMESPACE, CONTROLLER_TOKEN)).get(
@@ -62,7 +63,11 @@ async def _token_data(gateway: Gateway) -> dict[str, str]:
 
 
 async def _try(text: str, server: str) -> None:
-    """Fail now, and not in the service: a proxy with its own logins refuses the tokens of the cluster."""
+    """Send a request with the new kubeconfig, and raise FivespotError if that fails.
+
+    A proxy with its own logins refuses the cluster's tokens. That should fail now, and not later in the
+    service.
+    """
     with tempfile.NamedTemporaryFile("w") as file:
         file.write(text)
         file.flush()

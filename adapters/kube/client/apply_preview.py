@@ -48,7 +48,7 @@ class Preview:
 
     Attributes:
         answers: the objects as they would be stored.
-        guessed: the objects without a certain answer, by the reason.
+        guessed: the objects whose result is not certain, grouped by the reason.
         unrecorded: the documents of stored objects from which a client-side apply removes no field.
     """
 
@@ -79,7 +79,7 @@ async def preview_apply(
     forbidden: dict[object, str] = {}
 
     async def ask(document: Document) -> str:
-        """Record the answer. Return why it is a guess; empty if it is none."""
+        """Record the dry run of one document. Return why its result is uncertain; else an empty text."""
         label = object_label(document.body)
         manifest = as_manifest(document.body)
         before = stored[label]() if label in stored else None

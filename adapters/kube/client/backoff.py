@@ -48,9 +48,9 @@ def before_retry(
 
     Args:
         error: how the last try ended.
-        tries: how many there were, at least 1.
+        tries: how many tries there were, at least 1.
         elapsed: seconds since the first one began.
-        random: for the jitter.
+        random: the random generator for the jitter.
         urgent: whether a person may be waiting.
     """
     if tries >= (_URGENT_TRIES if urgent else _TRIES) or not isinstance(error, Throttled | Unavailable):

@@ -103,10 +103,10 @@ class Credentials:
     """One set of credentials for one API server. Create it with `load`.
 
     Attributes:
-        context: with what its plugin has issued.
+        context: the kubeconfig's context, with the credentials that its exec plugin has issued.
         tls: the authorities that verify the server's certificate, and the client certificate; True for the
             system's authorities.
-        token: for the header Authorization.
+        token: supplies the token for the header Authorization.
     """
 
     def __init__(self, context: Context, *, tls: ssl.SSLContext | bool, issued: Issued | None) -> None:

@@ -67,6 +67,7 @@ class Resolver:
             del self._known[wanted]
 
     def _remember(self, wanted: _Wanted, resource: Resource | None) -> _Found:
+        """Cache the result of a lookup. It expires if the kind or the requested version was not found."""
         version = wanted[2]
         # If only another version is served, look again soon: the requested version may be added.
         stays = resource is not None and version in (None, resource.version)

@@ -3,7 +3,7 @@
 The `reason` in the Status decides the type: a 409 alone does not say whether the object exists or has
 changed. Without a Status, a proxy or a filter in front of the API has answered, and the HTTP code decides.
 
-The message is for people. It names the request, the object, the server's answer and the remedy.
+The message is for people. It names the request, the object, the server's response and the remedy.
 """
 
 from collections.abc import Awaitable, Mapping
@@ -29,8 +29,8 @@ class ApiRequest:
     Attributes:
         verb: as in RBAC: get, list, watch, create, update, patch, delete.
         resource: `machines.cluster.x-k8s.io`, `pods/eviction`, or a path.
-        namespace: None for cluster-wide requests.
-        name: None for collections.
+        namespace: the namespace of the request; None for cluster-wide requests.
+        name: the name of the object; None for collections.
     """
 
     verb: str
@@ -53,8 +53,8 @@ class ApiError(RequestFailed):
 
     Attributes:
         request: the request.
-        status: HTTP code; 0 when no answer came.
-        reason: the Status' reason; empty when the answer was no Status.
+        status: the HTTP code; 0 if no response came.
+        reason: the Status' reason; empty if the response was no Status.
         message: what the server, or the transport, said.
         details: the Status' details: `causes`, `kind`, `uid`, ...
         retry_after: seconds that the server asks to wait, if it does.
@@ -168,7 +168,7 @@ class Throttled(ApiError):  # noqa: N818
 
 
 class Unavailable(ApiError):  # noqa: N818
-    """No answer, or a 5xx. If `sent`, the request may have reached the server, and a write may be applied."""
+    """No response came, or a 5xx. If `sent`, the server may have got the request, and applied a write."""
 
     def __init__(self, request: ApiRequest, *, sent: bool = True, **details: Any) -> None:
         super().__init__(request, **details)
@@ -245,13 +245,13 @@ _SERVER_ERROR = 500
 def error_of(
     request: ApiRequest, code: int, body: Mapping[str, Any] | str, retry_after: str | None = None
 ) -> ApiError:
-    """Return the exception for an answer.
+    """Return the exception for an error response.
 
     Args:
         request: the request.
-        code: HTTP code of the answer, or of a Status inside a watch.
-        body: the Status as decoded JSON, or the text of any other answer.
-        retry_after: the header of that name.
+        code: the HTTP code of the response, or of a Status inside a watch.
+        body: the Status as decoded JSON, or the text of any other response.
+        retry_after: the value of the header Retry-After.
     """
     status = body if isinstance(body, Mapping) and body.get("kind") == "Status" else {}
     reason = str(status.get("reason") or "")
@@ -281,7 +281,7 @@ def _seconds(value: object) -> float | None:
 
 
 async def unless_gone(request: Awaitable[T]) -> T | None:
-    """Return the answer to a request; None if its object does not exist.
+    """Await a request, and return its result; None if its object does not exist.
 
     A 404 for the path is raised. It is not about the object: a CRD is being replaced, or a proxy answers.
     """

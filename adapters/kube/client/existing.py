@@ -24,7 +24,10 @@ _NODES_WITH_PODS: Final = 100
 
 
 async def read_existing(gateway: Gateway, namespace: str, providers: Sequence[Manifest]) -> Existing:
-    """Return the machines, the composites, the providers of these kinds, and those called like the first.
+    """Return the cluster's objects that the manifests of `init`, with these `providers`, could affect.
+
+    These are the machines of all namespaces. In `namespace`, they also include the composites, the providers
+    of the same kinds, and those with the name of the first provider.
 
     Raises:
         Forbidden: the user may not list the machines of the namespace, or one of these kinds.
@@ -49,7 +52,7 @@ async def read_all_machines(gateway: Gateway, fields: str | None = None) -> list
 
 
 async def read_namespace(gateway: Gateway, namespace: str, providers: Sequence[Manifest]) -> list[Object]:
-    """Return `Existing.here`, with the errors of `read_existing`."""
+    """Return the objects that `read_existing` finds in the namespace itself. It raises the same errors."""
     here = await _stored(gateway, MACHINES, namespace)
     kinds = {each["kind"]: kind_of(each["apiVersion"], each["kind"]) for each in providers}
     for name, ours in kinds.items():
@@ -64,7 +67,7 @@ async def read_namespace(gateway: Gateway, namespace: str, providers: Sequence[M
 
 
 async def read_namesakes(gateway: Gateway, namespace: str, providers: Sequence[Manifest]) -> list[Object]:
-    """Return our providers of any kind that are called like the first of these.
+    """Return our providers of any kind that have the same name as the first of `providers`.
 
     This needs only the right to `get`, which every user of `kubectl apply` has.
     """
@@ -82,7 +85,7 @@ async def read_nodes(gateway: Gateway) -> dict[str, Object]:
 
 
 async def read_pods(gateway: Gateway, nodes: Sequence[NodeView]) -> dict[str, list[PodView] | None]:
-    """Return the pods of the first open Nodes, by the Node's name; None for those that cannot be read."""
+    """Return the pods on the first `_NODES_WITH_PODS` open Nodes, by Node name; None where a list fails."""
     pods: dict[str, list[PodView] | None] = {}
     for node in [it for it in nodes if not is_closed(it)][:_NODES_WITH_PODS]:
         try:
@@ -97,7 +100,10 @@ async def read_pods(gateway: Gateway, nodes: Sequence[NodeView]) -> dict[str, li
 async def _stored(
     gateway: Gateway, resource: Resource, namespace: str | None, fields: str | None = None
 ) -> list[Object]:
-    """Return the objects; none without a CRD. Wait for a new CRD, or the next `kubectl apply` would fail."""
+    """List the objects of a resource, without their status; none if its CRD is not installed.
+
+    If the CRD exists but is not served yet, wait for it. Otherwise the next `kubectl apply` would fail.
+    """
     for _ in range(int(_SERVED_SECONDS / _POLL_SECONDS)):
         with contextlib.suppress(NotFound):
             listed = await gateway.list(resource, namespace, field_selector=fields)

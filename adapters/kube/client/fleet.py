@@ -110,7 +110,7 @@ async def patch_machine(
     change: FieldChange,
     patch: Object | None = None,
 ) -> MachineView:
-    """Change a field so that Flux does not remove it, and return the machine after that.
+    """Patch a field of a machine, in a way that Flux does not undo. Return the patched machine.
 
     `stored` is the object as it was read. `patch` is a merge patch that has the change, and may have more.
     """
@@ -178,6 +178,8 @@ def _used_kinds(machines: list[Machine], composites: list[Provider] | Forbidden)
 async def _list_kinds(
     gateway: Gateway, kinds: Iterable[str], namespace: str | None
 ) -> dict[str, list[Provider] | Forbidden]:
+    """Return the providers of each kind; the error instead, for a kind that the user may not list."""
+
     async def of_kind(kind: str) -> tuple[str, list[Provider] | Forbidden]:
         try:
             ours = BY_KIND.get(kind)

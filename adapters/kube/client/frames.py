@@ -19,7 +19,7 @@ FRAME_BYTES = 64 * 1024 * 1024
 
 
 class BadAnswer(Exception):  # noqa: N818
-    """The answer cannot be decoded or is too large: an API server does not send it."""
+    """The response cannot be decoded, or is too large. An API server sends no such response."""
 
 
 @attrs.frozen
@@ -67,7 +67,10 @@ class Frames:
         self._held = 0
 
     def feed(self, chunk: bytes) -> list[bytes]:
-        """Return the non-empty lines that `chunk` completes, without ends. A long one raises BadAnswer."""
+        """Return the non-empty lines that `chunk` completes. Raise BadAnswer if a line is too long.
+
+        The lines are returned without their line feeds.
+        """
         *whole, rest = chunk.split(b"\n")
         if whole:
             whole[0] = b"".join((*self._pieces, whole[0]))
@@ -108,7 +111,7 @@ def encode(body: object) -> bytes:
 
 
 def decode_event(line: bytes) -> WatchEvent:
-    """Decode one watch event. Raise BadAnswer if the line is none."""
+    """Decode one watch event. Raise BadAnswer if the line is not one."""
     try:
         frame = _FRAME.decode(line)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
@@ -117,7 +120,7 @@ def decode_event(line: bytes) -> WatchEvent:
 
 
 def decode_object(body: bytes | msgspec.Raw) -> Object:
-    """Decode a Kubernetes object, or any other JSON object. Raise BadAnswer if the body is none."""
+    """Decode a Kubernetes object, or any other JSON object. Raise BadAnswer if the body is not one."""
     try:
         return _slim(_OBJECT.decode(body))
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
@@ -125,7 +128,7 @@ def decode_object(body: bytes | msgspec.Raw) -> Object:
 
 
 def decode_error(body: bytes) -> Object | str:
-    """Return the Status in an answer, or its text if something else has answered, such as a proxy."""
+    """Return the Status in an error response; its text if it has no Status, as from a proxy."""
     try:
         return _OBJECT.decode(body)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError):

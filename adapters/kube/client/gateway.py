@@ -65,7 +65,7 @@ class Gateway(Operations):
         namespace: the default namespace: the pod's, or that of the kubeconfig's context.
         label: the context and the server, for people.
         reserved: the same operations with a separate limit on requests in flight; for urgent machines.
-        gate: during its `urgent`, only the reserved and the unfenced operations start requests at once.
+        gate: makes requests wait during its `urgent` block, except those of `reserved` and `unfenced`.
         unfenced: the same operations without this limit and without the fence; for lease renewal.
         fence: called before every write (`http.Fence`). The election sets it, so that only the leader writes.
         answered: called with the verb and HTTP code of every request; for metrics.
@@ -375,6 +375,7 @@ class _Authorized:
 async def _once(
     request: aiohttp.ClientRequest, handler: aiohttp.ClientHandlerType, scheme: str, token: str | None
 ) -> aiohttp.ClientResponse:
+    """Send a request with this token, and keep aiohttp from repeating it if the connection drops."""
     if token:
         request.headers["Authorization"] = f"{scheme} {token}"
     try:

@@ -1,4 +1,4 @@
-"""Hedged requests: send a request again while its answer is late, and take the first answer.
+"""Hedged requests: send a request again while its response is late, and take the first response.
 
 A short time-out would also replace a lost request, but on a slow server no request would ever succeed.
 """

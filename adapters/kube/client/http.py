@@ -57,7 +57,7 @@ def uncounted(_verb: str, _code: int) -> None:
 
 
 def unfenced() -> float:
-    """No write deadline."""
+    """Return infinity: the `Fence` for writes that need no leadership, and so have no deadline."""
     return float("inf")
 
 
@@ -74,11 +74,11 @@ class Send(Protocol):
         headers: Mapping[str, str],
         timeout: aiohttp.ClientTimeout,
     ) -> AbstractAsyncContextManager[aiohttp.ClientResponse]:
-        """Raise aiohttp's transport errors only. An HTTP error code is an answer."""
+        """Send a request. Raise only aiohttp's transport errors: an HTTP error code is a response."""
 
 
 class UrgentGate:
-    """Lets ordinary requests wait during urgent work, which then need not share processor and server."""
+    """Makes ordinary requests wait during urgent work, so that they do not compete for CPU and server."""
 
     def __init__(self) -> None:
         self._urgent = 0
@@ -86,7 +86,7 @@ class UrgentGate:
 
     @contextmanager
     def urgent(self) -> Iterator[None]:
-        """Do urgent work during the block."""
+        """Mark the block as urgent work: ordinary requests wait while it runs."""
         self._urgent += 1
         self._clear.clear()
         try:
@@ -113,11 +113,11 @@ class Transport:
     """Sends requests through one `Send`.
 
     Args:
-        send: the transport.
+        send: the function that sends one HTTP request.
         slots: limits the requests in flight; None for requests that must not wait for others.
-        bound: the most bytes of one answer.
+        bound: the size limit of one response, in bytes.
         server: the server's name in messages.
-        answered: see `Answered`.
+        answered: called after each request with its verb and the HTTP code, or 0 without a response.
         heard: called whenever the server sends something.
         wait_for_turn: awaited before each request, but not before a watch.
         fence: called immediately before each write. A write is cancelled when the fence no longer allows
@@ -136,7 +136,7 @@ class Transport:
     urgent: bool = False
 
     async def read(self, request: ApiRequest, path: str, params: Params | None = None) -> bytes:
-        """Return a GET's answer. Retry a few times in seconds if the server is unavailable or throttles.
+        """Send a GET, and return the body. Retry for a few seconds if the server is down or throttles.
 
         Raises:
             ApiError: the server answered with an error, or not at all.
@@ -164,7 +164,7 @@ class Transport:
         body: object = None,
         content_type: str = JSON,
     ) -> bytes:
-        """Send a request once and return the answer.
+        """Send a request once, and return the body of the response.
 
         Raises:
             ApiError: the server answered with an error, or not at all.
@@ -270,6 +270,7 @@ class Transport:
         return await hedged(attempt)
 
     async def _whole(self, response: aiohttp.ClientResponse) -> bytes:
+        """Read the whole body of a response. Raise BadAnswer if it exceeds the size limit."""
         pieces = []
         size = 0
         async for piece in response.content.iter_any():

@@ -18,7 +18,9 @@ _MOST_SLOW: Final = 128
 
 
 class InFlight:
-    """Admits `limit` requests at a time, and as many more of flows without any. Flows take turns.
+    """Limits the requests in flight to `limit`, and lets the waiting flows take turns.
+
+    A flow with no request in flight may exceed the limit, up to twice the limit in all.
 
     A write that is `slow_after` seconds old goes on without a slot, whether it had one or waited for one. So
     it delays other requests no longer than if it had been cancelled then.
@@ -54,6 +56,7 @@ class InFlight:
                 self._release(flow)
 
     def _step_aside(self, flow: _Flow, admitted: asyncio.Future[None]) -> None:
+        """Let a slow write go on without a slot: free its slot, or end its wait for one."""
         if admitted.cancelled() or len(self._slow) >= _MOST_SLOW:
             return
         self._slow.add(admitted)
@@ -69,6 +72,7 @@ class InFlight:
         self._admit()
 
     def _admit(self) -> None:
+        """Give the free slots to waiting requests, one flow after the other."""
         while (held := self._held.total()) < 2 * self._limit:
             flow = next(
                 (flow for flow in self._waiting if held < self._limit or flow not in self._held), None

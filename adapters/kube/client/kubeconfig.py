@@ -126,6 +126,7 @@ def _current(config: Mapping[str, Any]) -> Entry:
 
 
 def _named(config: Mapping[str, Any], singular: str, name: object, wanted_by: str) -> Entry:
+    """Return the field path and the content of the cluster, user or context with this name."""
     plural = f"{singular}s"
     entries = config.get(plural)
     if not isinstance(entries, list):
@@ -140,6 +141,7 @@ def _named(config: Mapping[str, Any], singular: str, name: object, wanted_by: st
 
 
 def _only(where: str, value: Mapping[str, Any], known: set[str], refused: Mapping[str, str]) -> None:
+    """Raise KubeconfigRejected if a field outside `known` is set. `refused` has remedies by field."""
     for field, content in value.items():
         # kubectl writes these values for fields that are not set.
         if field in known or content in (None, "", False) or content in ({}, []):
@@ -171,6 +173,7 @@ def _credentials(where: str, user: Mapping[str, Any]) -> Object:
 
 
 def _pem(where: str, value: Mapping[str, Any], field: str, label: str) -> Object:
+    """Return `{field: base64}` after checking that it is an unencrypted PEM; empty if it is not set."""
     if not (content := value.get(field)):
         return {}
     remedy = f"write base64 of a PEM {label}"

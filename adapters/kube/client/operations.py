@@ -385,7 +385,7 @@ class Operations:
 
     @contextmanager
     def _learning(self, resource: Resource) -> Iterator[None]:
-        """When the server no longer serves the resource, remove its kind from the discovery cache."""
+        """If the block fails because the resource is not served, remove its kind from the discovery cache."""
         try:
             yield
         except NotFound as error:
@@ -400,7 +400,7 @@ def _monotonic() -> float:
 
 
 def decoded(request: ApiRequest, response: bytes) -> Object:
-    """Return the object in an answer; raise Unavailable if it cannot be decoded."""
+    """Return the object in a response; raise Unavailable if it cannot be decoded."""
     try:
         return frames.decode_object(response)
     except frames.BadAnswer as error:
@@ -415,6 +415,7 @@ def _page(request: ApiRequest, resource: Resource, response: bytes) -> ListPage:
 
 
 def _event(request: ApiRequest, line: bytes) -> WatchEvent:
+    """Decode one line of a watch. Raise the matching ApiError for an ERROR event."""
     try:
         event = frames.decode_event(line)
     except frames.BadAnswer as error:

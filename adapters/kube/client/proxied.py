@@ -23,7 +23,10 @@ def refuse_local(address: str) -> None:
 
 
 class NameCheck:
-    """A middleware that refuses each request until the server's name has resolved to no local address."""
+    """A middleware that refuses requests while the server's name resolves to a local address.
+
+    After the first check that passes, it checks no more.
+    """
 
     def __init__(self) -> None:
         self._passed = False

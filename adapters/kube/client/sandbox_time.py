@@ -9,11 +9,14 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.instant import parse_instant
 
 TIME_FIELD: Final = "sandboxTime"
-"""In the sandbox's answer to /version."""
+"""The field with the virtual time in the sandbox's response to /version."""
 
 
 async def sandbox_time(gateway: Gateway) -> datetime | None:
-    """Return the present of a sandbox, else None. A server on another machine cannot claim to be one."""
+    """Return the virtual time of the server if it is a sandbox; else None.
+
+    Only a server on 127.0.0.1 is asked, so that one on another machine cannot claim to be a sandbox.
+    """
     if urlsplit(gateway.server).hostname != "127.0.0.1":
         return None
     try:

@@ -19,7 +19,7 @@ class InCluster:
 
     Attributes:
         kubeconfig: server, authority and token file. The kubelet replaces the token about once an hour.
-        namespace: the pod's own.
+        namespace: the namespace of the pod.
     """
 
     kubeconfig: Object

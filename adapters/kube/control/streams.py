@@ -52,7 +52,7 @@ UNLABELLED: Final = f"!{MACHINE_LABEL}"
 
 
 def known(read: Callable[[Object], T]) -> Read[Known[T]]:
-    """Return a reader that keeps the result of `read`, or the reason why an object cannot be decoded."""
+    """Wrap `read` for a cache: the result is Present, or Unknown if the object cannot be decoded."""
 
     def kept(item: Object, _before: Known[T] | None) -> Known[T]:
         try:
@@ -253,7 +253,7 @@ _POD: Final = known(reading.read_pod)
 
 
 def cached_view(reflector: Reflector[Known[T]], namespace: str | None, name: str) -> Known[T]:
-    """Return an object from a cache. Its absence counts as live if its deletion was seen."""
+    """Return an object from a cache, or Absent. If its deletion was seen, that is as good as a live read."""
     view = reflector.get(namespace, name)
     return Absent(live=reflector.is_gone(namespace, name)) if view is None else view
 
@@ -266,7 +266,10 @@ def seen_provider(
     stale_since: datetime | None,
     now: datetime,
 ) -> tuple[Known[ProviderView], datetime | None]:
-    """Return what a provider publishes, and since when it is stale, which the provider does not say."""
+    """Return a provider's view from the cache, and since when its status has been stale.
+
+    The provider does not publish that time, so the caller passes the last result back as `stale_since`.
+    """
     if not watches.served(stream):
         return Absent(why=reasons.PROVIDER_CRD_NOT_INSTALLED), None
     reflector = watches.reflector(stream)
@@ -285,7 +288,10 @@ def seen_provider(
 
 
 def unreadable(fault: FivespotError | None, otherwise: str) -> Unknown:
-    """Return Unknown, with the reason for an object of the management cluster that is unreadable."""
+    """Return the Unknown for an unreadable object of the management cluster.
+
+    Its text is that of `fault`, or `otherwise` if there is no fault.
+    """
     reason = reasons.PERMISSION_DENIED if isinstance(fault, Forbidden) else reasons.REFERENCES_INVALID
     unserved = isinstance(fault, KindNotServed) or (isinstance(fault, NotFound) and fault.kind_not_served)
     return Unknown(reason, str(fault or otherwise), served=not unserved)

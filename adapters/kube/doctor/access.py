@@ -109,7 +109,9 @@ async def permissions(
     account: tuple[str, str] | None = None,
     remedy: str = "",
 ) -> list[CheckResult]:
-    """Ask for each right. Return a finding for each resource with a missing one, or one that all are granted.
+    """Check each right with an access review, and return the results.
+
+    There is one result for each resource with a missing right, or a single one if all are granted.
 
     A missing right is a failure, or a warning if it is optional.
     `account` is the namespace and name of the ServiceAccount to check; None for the user of the gateway.
@@ -160,7 +162,10 @@ def unread(subject: str, error: FivespotError) -> CheckResult:
 
 
 def not_checked(subject: str, error: ApiError) -> CheckResult:
-    """Return that a read has failed. A tenant sees a refusal at every call, so its text is short."""
+    """Return the warning that a check was skipped, because a read has failed.
+
+    The text for a missing permission is short, because a tenant sees it at every call.
+    """
     if isinstance(error, Forbidden):
         return warning(subject, "could not be checked: you lack the permission", error.advice())
     return unread(subject, error)

@@ -47,6 +47,7 @@ async def child_clusters(
 async def _child(
     management: Gateway, key: ChildKey, machines: list[MachineView], *, allow_local: bool
 ) -> list[CheckResult]:
+    """Check one child cluster: its Secret, the connection, the permissions, the policies and the Nodes."""
     subject = f"Secret {key.namespace}/{key.secret}"
     try:
         gateway = await child_gateway(management, key, allow_local=allow_local)

@@ -162,7 +162,10 @@ class Examination:
     # The machines
 
     async def _outages(self, machines: list[MachineView]) -> list[CheckResult]:
-        """Return the stopped providers and the owners who wait. Other sections name what cannot be read."""
+        """Return a result for each stopped provider, and each owner whose request is not answered.
+
+        What cannot be read is left out here: other sections report that.
+        """
         found = await read_outages(
             self.gateway, machines, self.installation.namespace, self.installation.lease
         )
@@ -208,6 +211,7 @@ class Examination:
     async def _ingredient(
         self, api_version: str, kind: str, count: int, in_use: set[Resource]
     ) -> CheckResult:
+        """Check that the cluster serves a kind that `count` machines embed, and add it to `in_use`."""
         group, _, version = api_version.rpartition("/")
         subject = f"{kind} of {group}"
         try:

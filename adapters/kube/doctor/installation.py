@@ -58,7 +58,10 @@ class InstallationCheck:
     impersonating: bool
 
     async def running(self, here: list[MachineView]) -> Running:
-        """Return the findings. The machines `here` lend Nodes of this cluster."""
+        """Check the Leases, Deployments and admission policies, and return how 5-Spot runs.
+
+        `here` has the machines that lend Nodes of this cluster.
+        """
         leaders = (await self._leader(), *await self._other_leaders())
         installed = await self._workloads(here, has_leader=leaders[0].level is CheckLevel.OK)
         policies = await admission_policies(
@@ -98,7 +101,10 @@ class InstallationCheck:
         return Running(findings + unplaced, controller_account(found), movable=not unplaced)
 
     async def _service_account(self) -> str | None:
-        """Return the account of a controller that is a service of a host. Only that has a token Secret."""
+        """Return the controller's ServiceAccount if it runs as a systemd service of a host; else None.
+
+        Only such an installation has a token Secret.
+        """
         try:
             await self.gateway.get(SECRETS, self.namespace, CONTROLLER_TOKEN)
         except ApiError:  # The finding about the permissions says whose they are.

@@ -24,7 +24,7 @@ from fivespot.core.tools.views.obstacles import Obstacles
 async def read_obstacles(
     gateway: Gateway, machines: Iterable[Machine], lease_namespace: str, lease: str | None
 ) -> Obstacles:
-    """Return the obstacles for these machines, and what could not be checked. `lease` is its name."""
+    """Return the obstacles for these machines, and what could not be checked. `lease` names the Lease."""
     machines = list(machines)
     pauses, unread = await read_pauses(gateway, machines)
     outages = await read_outages(gateway, [each.view for each in machines], lease_namespace, lease)
@@ -39,7 +39,7 @@ async def read_obstacles_and_owners(
     *,
     allow_local: bool,
 ) -> Obstacles:
-    """Return the same, and the owners who wait because of them."""
+    """Return the result of `read_obstacles`, plus the owners whose requests wait because of an outage."""
     found = await read_obstacles(gateway, machines, lease_namespace, lease)
     views = [each.view for each in machines]
     outages = await with_waiting_owners(gateway, views, found.outages, allow_local=allow_local)

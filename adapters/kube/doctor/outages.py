@@ -85,7 +85,10 @@ async def _read_providers(
 async def with_waiting_owners(
     gateway: Gateway, machines: Sequence[MachineView], outages: Outages, *, allow_local: bool
 ) -> Outages:
-    """Add the requests that no controller answers. Without an outage, this reads nothing."""
+    """Return `outages` with the reclaim requests that no controller answers.
+
+    Without an outage, this reads nothing.
+    """
     blocked = [each for each in machines if outages.hides_requests(each) and node_name_of(each)]
     if not blocked:
         return outages

@@ -27,9 +27,9 @@ _CLAIMS: Final = Resource("", "v1", "persistentvolumeclaims", "PersistentVolumeC
 async def users_of_nodes(
     gateway: Gateway, machines: Sequence[MachineView], by: str = ""
 ) -> list[CheckResult]:
-    """Check the DaemonSets and volumes of the machines' Nodes, also before these consent.
+    """Check the DaemonSets and volumes that use the machines' Nodes, even if a Node has not consented yet.
 
-    `by` ends each subject, and tells the cluster.
+    `by` is appended to the subject of each result, to name the cluster.
     """
     if not (names := {machine.intent.node_name for machine in machines} - {""}):
         return []

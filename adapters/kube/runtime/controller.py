@@ -46,10 +46,10 @@ class WorkerLoop:
     """Workers that reconcile keys in parallel, but never one key twice at once.
 
     Args:
-        name: of the queue, in metrics.
+        name: the name of the queue, in metrics.
         reporter: the name of the controller in its Events.
         keys: a live view of the keys in the controller's cache. No other key is reconciled.
-        workers: how many workers take only keys that are at least this urgent.
+        workers: the number of workers for each urgency. They take only keys that are at least that urgent.
         log_fields: returns the fields that name a key in the log.
         resync: seconds between resyncs; None for none.
         urgency: returns how urgent a changed key is.
@@ -112,7 +112,10 @@ class WorkerLoop:
         await self._queue.quiet()
 
     async def run(self, reconcile: Reconcile, *beside: Callable[[], Coroutine[Any, Any, None]]) -> None:
-        """Reconcile, and run `beside`, until `stop`. Raise LeadershipLost if we may no longer write."""
+        """Reconcile keys, and run the tasks in `beside`, until `stop` is called.
+
+        Raise LeadershipLost if this process may no longer write.
+        """
         async with asyncio.TaskGroup() as group:
             others = [group.create_task(work()) for work in (self.events.run, self._resync, *beside)]
             workers = [(least, 0) for least, count in self._workers.items() for _ in range(count)]
@@ -138,6 +141,7 @@ class WorkerLoop:
                 await self._clock.sleep_until(self._clock.monotonic() + 1)
 
     async def _work(self, reconcile: Reconcile, least: Urgency, spare: int) -> None:
+        """Run one worker: reconcile keys that are at least as urgent as `least`, until the queue closes."""
         while (key := await self._queue.get(least, spare)) is not None:
             try:
                 for step in range(_STEPS):
@@ -152,7 +156,10 @@ class WorkerLoop:
                 self._queue.done(key)
 
     def _goes_on(self, key: str, least: Urgency) -> bool:
-        """Whether a worker reconciles its key again at once. It leaves less than `least` to other workers."""
+        """Whether a worker reconciles its key again at once, because the key has changed meanwhile.
+
+        A key that is now less urgent than `least` is left to other workers.
+        """
         # The last step may have done the urgent part.
         self._queue.lower(key, self._urgency(key))
         return self._queue.again(key, least)
@@ -181,7 +188,10 @@ class WorkerLoop:
         return result
 
     async def _until_preempted(self, reconcile: Reconcile, key: str) -> Result:
-        """Reconcile a key, but cancel that if the key becomes urgent. The effect is that of a lost answer."""
+        """Reconcile a key, but cancel that and requeue the key if it becomes urgent.
+
+        A cancelled request has the same effect as one whose response is lost.
+        """
         limit = asyncio.timeout(None)
         try:
             async with limit:

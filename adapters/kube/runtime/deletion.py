@@ -1,4 +1,4 @@
-"""Apply the answer to a deletion to a cache, and spare an object when its owner is deleted."""
+"""Apply the response to a deletion to a cache, and keep an object when its owner is deleted."""
 
 from collections.abc import Awaitable
 from typing import Any

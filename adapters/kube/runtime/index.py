@@ -38,7 +38,7 @@ class ReverseIndex(Generic[K, T]):
         return tuple(self._keys.get(thing, ()))
 
     def __len__(self) -> int:
-        """The number of things that a key refers to."""
+        """The number of things to which at least one key refers."""
         return len(self._keys)
 
     def _add(self, thing: T, key: K) -> None:

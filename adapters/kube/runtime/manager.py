@@ -49,8 +49,8 @@ class Election:
 
     Attributes:
         enabled: False if there is only one process.
-        name: of the Lease; None for the command's default.
-        namespace: of the Lease.
+        name: the name of the Lease; None for the command's default.
+        namespace: the namespace of the Lease.
         timing: how long leadership lasts.
     """
 
@@ -78,9 +78,9 @@ class Process:
         gateway: the client for the management cluster.
         stop: set when the process gets a signal to end.
         metrics: the metrics of /metrics.
-        clock: of the election. It must advance while the machine is suspended.
-        identity: in the Lease. It stays when the process restarts its controllers.
-        controllers: those that `lead` runs.
+        clock: the clock for the election. It must advance while the machine is suspended.
+        identity: the holder's name in the Lease. It stays when the process restarts its controllers.
+        controllers: the controllers that `lead` runs.
         is_main: False for a second component in the process. The metric `is_leader` is that of the first.
     """
 
@@ -222,7 +222,10 @@ async def readiness(process: Process) -> Sequence[Check]:
 
 
 async def _reached(gateway: Gateway) -> Check:
-    """Check that the API server is reachable. A quiet one sends only once a minute, so ask if necessary."""
+    """Return the readiness check that the API server is reachable.
+
+    Without changes, the server sends data only once a minute. So after a silence, this sends a request.
+    """
     if gateway.silence < _REACHED_SECONDS:
         return Check("api")
     try:

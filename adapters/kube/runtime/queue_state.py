@@ -146,6 +146,7 @@ class Queue(Generic[K]):
         return self._next(_ORDER[: least + 1], spare) is not None
 
     def _next(self, order: tuple[Urgency, ...], spare: int) -> K | None:
+        """Return the next ready key by the urgencies in `order`, without taking it; else None."""
         if len(self._processing) < spare:
             return None
         for urgency in order:

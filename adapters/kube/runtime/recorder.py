@@ -54,7 +54,7 @@ class _Series:
     """One Event and its repetitions.
 
     Attributes:
-        name: of the Event.
+        name: the name of the Event object.
         count: how often it has happened.
         last: when it last happened, by the monotonic clock.
         first, at: when it first and last happened, as instants.
@@ -84,7 +84,7 @@ class EventRecorder:
         clock: `now` for the times in Events, `monotonic` to find repetitions.
         controller: the name of the reporting controller, and of the field manager.
         on_dropped: called for each Event that did not fit into the queue, or still waited at the end.
-        wait_for_turn: awaited before each is published, so that more urgent writes go first.
+        wait_for_turn: awaited before each Event is published, so that more urgent writes go first.
         repeats: whether to publish repetitions. Without, each series takes one request, even if it fails.
     """
 

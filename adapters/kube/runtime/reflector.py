@@ -57,7 +57,7 @@ class Reflector(Generic[V]):
     Args:
         gateway: sends the requests.
         resource: what to list and watch.
-        clock: for pauses and for `age`.
+        clock: times the pauses between requests, and `age`.
         read: returns what the cache keeps of an object (`watch_state.whole`: all of it).
         tokens: returns the tokens by which `by_token` finds an object.
         namespace: one namespace; None for all.
@@ -67,7 +67,7 @@ class Reflector(Generic[V]):
         on_served_change: called with the new value when `served` changes; must not block.
         on_end: called with the reason when a watch has ended.
         on_failing: called after each failure, and after the first success that follows.
-        random: for jitter.
+        random: the random generator for jitter.
         lasting: the shortest and the longest timeout of a watch, in seconds.
         brief: whether the cache is needed at once, and perhaps only for a moment. Then the first list comes
             from the server's cache, and the watch begins up to a second later.
@@ -160,7 +160,7 @@ class Reflector(Generic[V]):
         return self._state.by_token(token)
 
     def feed(self, item: Object) -> None:
-        """Put the answer to our own write into the cache, unless the watch has delivered a later version.
+        """Put the response to our own write into the cache, unless the watch has delivered a later one.
 
         The object has to match the selectors: only the server evaluates them.
         """
@@ -183,6 +183,7 @@ class Reflector(Generic[V]):
         self._state.forget_deletions()
 
     async def _list(self) -> float:
+        """List the objects into the cache, and report the changes. Return the seconds until the next step."""
         was_served = self._state.served
         brief = self._brief and not self.synced.is_set()
         if not brief:
@@ -205,6 +206,7 @@ class Reflector(Generic[V]):
         return (_MOMENT if len(self) else _MOMENT_IF_EMPTY) if brief else 0.0
 
     async def _watch(self, version: str) -> float:
+        """Follow one watch from `version` until it ends. Return the seconds until the next step."""
         seconds = self._random.uniform(*self._lasting)
         begun = self._clock.monotonic()
         delivered = False
@@ -249,6 +251,7 @@ class Reflector(Generic[V]):
         return self._state.went_back(current)
 
     def _delay_after(self, error: ApiError | None) -> float:
+        """Count the end of a watch, and return the seconds to wait. After a 410 or a 404, a list follows."""
         # A 404 may mean that the kind is no longer served. A list will tell. The version is useless anyway.
         if isinstance(error, Gone | NotFound):
             self._count("gone")
@@ -270,6 +273,7 @@ class Reflector(Generic[V]):
         self._on_end(reason)
 
     def _not_served(self, error: NotFound) -> float:
+        """Record that the kind is not served, and return the seconds until the next list."""
         self._before_unserved = self.last_known()
         if self._state.unserved():
             _LOG.warning("%s", error, extra={"resource": self.resource.label})
@@ -281,6 +285,7 @@ class Reflector(Generic[V]):
         return RECHECK_INTERVAL * self._random.uniform(0.8, 1.2)
 
     def _failed(self, error: ApiError) -> float:
+        """Record and log a failed request, and return the back-off in seconds."""
         self._failures += 1
         self.failing = error
         self._failing_since = min(self._failing_since, self._clock.monotonic())
@@ -302,6 +307,7 @@ class Reflector(Generic[V]):
         )
 
     def _alive(self) -> None:
+        """Record that the server has responded, and clear the last failure."""
         self._heard = self._clock.monotonic()
         failed = self.failing is not None
         self.failing = None

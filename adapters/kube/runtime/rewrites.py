@@ -23,7 +23,10 @@ class Rewrites:
         self._repeats = Repeats()
 
     def next_write(self, found: Hashable, now: float) -> float:
-        """Return when the next write may be, if `found` is the stored status. All times are monotonic."""
+        """Return the earliest monotonic time for the next write of the status.
+
+        `found` is the stored status. The write has to wait only if that is not the one which we wrote last.
+        """
         due = self._repeats.due(now)
         return due if due > now and hash(found) != self._written else now
 

@@ -168,7 +168,10 @@ class Watching(Generic[V]):
         return key in self._gone
 
     def expect(self, key: Key) -> None:
-        """Discard an earlier deletion: the object may exist now, even if its creation's answer is lost."""
+        """Forget that this key was deleted, because the object is about to be created.
+
+        It may then exist even if the response to the creation is lost.
+        """
         self._gone.discard(key)
 
     def forget_deletions(self) -> None:
@@ -186,7 +189,7 @@ class Watching(Generic[V]):
         return self._seen(key, event.object)
 
     def fed(self, item: Object) -> CacheChange[V] | None:
-        """Apply the answer to our own write. Return None if the cache does not change."""
+        """Apply the response to our own write. Return None if the cache does not change."""
         if not self.served or (key := key_of(item)) is None:
             return None
         stamp = _stamp(item)
@@ -235,6 +238,7 @@ class Watching(Generic[V]):
         return news
 
     def _seen(self, key: Key, item: Object) -> CacheChange[V] | None:
+        """Apply an ADDED or MODIFIED event, unless it is stale or changes nothing."""
         stamp = _stamp(item)
         old = self._stamps.get(key)
         if self._is_buried(key, stamp):
@@ -249,6 +253,7 @@ class Watching(Generic[V]):
         return self._put(key, stamp, item)
 
     def _deleted(self, key: Key, item: Object) -> CacheChange[V] | None:
+        """Apply a DELETED event, unless it is stale or the object is not cached."""
         stamp = _stamp(item)
         old = self._stamps.get(key)
         if self._is_buried(key, stamp):
@@ -314,7 +319,10 @@ def _stamp(item: Object) -> _Stamp:
 
 
 def _with_content(stamp: _Stamp, item: Object) -> _Stamp:
-    """Add a hash of the object. Only single objects name their kind, the items of a list need not."""
+    """Return the stamp with a hash of the object's content.
+
+    The hash leaves out apiVersion and kind, because the items of a list may lack them.
+    """
     parts = [value for name, value in item.items() if name not in {"apiVersion", "kind"}]
     # Format 2 is the last one in which equal values have equal bytes.
     return _Stamp(stamp.uid, stamp.version, hash(marshal.dumps(parts, 2)))

@@ -174,6 +174,7 @@ class Watches:
         ]
 
     def _problem(self, stream: WatchSpec[Any], *, required: bool) -> str:
+        """Return why a stream fails its readiness check; empty if it passes."""
         if not self.served(stream):
             return f"{self.fault(stream) or 'the kind is not served'}" if required else ""
         if self.pending(stream):
@@ -237,7 +238,7 @@ class Watches:
                 await self._pause(stream, _TRY_AGAIN)
 
     async def _until_lost(self, stream: WatchSpec[Any], resource: Resource, lost: asyncio.Event) -> None:
-        """Return when the kind is no longer served, or the preferred version has replaced another one."""
+        """Wait until the kind is no longer served, or until discovery finds a better version to watch."""
         while not lost.is_set():
             if stream.version in (None, resource.version):
                 await lost.wait()
@@ -262,6 +263,7 @@ class Watches:
     def _made(
         self, stream: WatchSpec[V], running: _Running, resource: Resource, lost: asyncio.Event
     ) -> Reflector[V]:
+        """Return a new reflector for a stream, with callbacks to this object."""
         self._metrics.expect_watch(stream.kind)
         return Reflector(
             self._gateway.operations(urgent=stream.urgent),
@@ -281,6 +283,7 @@ class Watches:
         )
 
     def _check_reliability(self, stream: WatchSpec[Any], running: _Running) -> None:
+        """Tell a stream's users when it has been forbidden for long, or has recovered from a long failure."""
         reflector = running.reflector
         before = running.denied
         now = self._clock.monotonic()
@@ -310,6 +313,7 @@ class Watches:
     async def _report_when_synced(
         self, stream: WatchSpec[Any], running: _Running, reflector: Reflector[Any]
     ) -> None:
+        """After the first list, report the objects that vanished since the last reflector, and tell users."""
         await reflector.synced.wait()
         while reflector.served and running.earlier:
             key, old = running.earlier.popitem()
@@ -318,6 +322,7 @@ class Watches:
         self._report(stream, running)
 
     async def _resolve(self, stream: WatchSpec[Any], running: _Running) -> Resource:
+        """Look up the resource of a stream's kind, and retry until the server serves it."""
         fault: FivespotError
         client = self._gateway.operations(urgent=stream.urgent)
         while True:
@@ -350,7 +355,11 @@ class Watches:
             await self._pause(stream, wait * jitter)
 
     async def _pause(self, stream: WatchSpec[Any], seconds: float) -> None:
-        """Wait to resolve a kind again. An urgent stream hardly waits: in an outage, proxies say 404."""
+        """Sleep before a kind is looked up again.
+
+        An urgent stream sleeps only briefly: its kind may seem missing only because a proxy responds with 404
+        during an outage.
+        """
         await self._clock.sleep_until(self._clock.monotonic() + (URGENT.most if stream.urgent else seconds))
 
     def _report(self, stream: WatchSpec[Any], running: _Running) -> None:

@@ -37,7 +37,7 @@ class WorkQueue(Generic[K]):
     Args:
         clock: `monotonic` and `now` decide when the times of `add_at` are due.
         backoff: delays between failures of one key.
-        random: for jitter.
+        random: the random generator for jitter.
         urgency: returns the urgency of a key that is added without one.
         tenant: returns the tenant of a key.
         waited: called with the seconds that a ready key has waited for a worker.
@@ -112,7 +112,7 @@ class WorkQueue(Generic[K]):
         self._drained.set()
 
     async def quiet(self) -> None:
-        """For minor tasks: wait until no key waits, the workers are stalled, or the queue is closed."""
+        """Wait until no key waits, the workers are stalled, or the queue is closed. For low-priority work."""
         while len(self._queue) and not self._closed:
             now = self._clock.monotonic()
             stalled_at = (self._taken_at if self.processing else now) + _STALLED

@@ -107,6 +107,7 @@ def _config(options: Options, node: NodeState | None) -> AgentConfig:
 
 
 def _configuration(options: Options, config: AgentConfig | FivespotError) -> Iterator[str]:
+    """Yield the line of the test `configuration`, or raise the error from reading the configuration."""
     if isinstance(config, FivespotError):
         raise config
     source = SOURCE if options.from_node else options.config
@@ -116,7 +117,7 @@ def _configuration(options: Options, config: AgentConfig | FivespotError) -> Ite
 def _processes(
     options: Options, config: AgentConfig, node: NodeState | None, matches: dict[int, str]
 ) -> Iterator[str]:
-    """Yield the lines of the test, and add the entries that match to `matches`, by process id."""
+    """Yield the lines of the test `processes`. Add each matching pattern to `matches`, by process id."""
     if problem := options.procfs.hidden_problem():
         raise FivespotError(problem)
     surveyed = survey(config, options.procfs)
@@ -133,7 +134,7 @@ def _processes(
 
 
 def _read_node(options: Options) -> NodeState | None:
-    """Return None if the Node cannot be read: the test of the Node reports that."""
+    """Return the Node; None if it cannot be read, which the test `node` reports."""
     try:
         with closing(options.client()) as client:
             return client.read()
@@ -142,6 +143,7 @@ def _read_node(options: Options) -> NodeState | None:
 
 
 def _detector(options: Options, config: AgentConfig) -> Iterator[str]:
+    """Test that the detector can be opened, and yield which one it is."""
     interval = config.poll_interval.total_seconds()
     detector = open_detector(options.choice, options.procfs, interval)
     detector.source.close()
@@ -149,6 +151,7 @@ def _detector(options: Options, config: AgentConfig) -> Iterator[str]:
 
 
 def _logind(config: AgentConfig) -> Iterator[str]:
+    """With `onUnlock`, test that logind's sessions can be read, and yield their count."""
     if UNLOCK not in config.triggers:
         return
     from fivespot.adapters.node.logind import sessions  # noqa: PLC0415 - saves memory in `run`
@@ -167,6 +170,7 @@ def _obstacles(
 
 
 def _load(options: Options, node: NodeState | None) -> Iterator[str]:
+    """With `onLoad`, measure the owner's load for a second, and yield it with its limit."""
     if node is None or node.load_limit is None:
         return
     usage = ProcessorUsage().after(time.monotonic(), processor_times(options.load_cgroups))
@@ -177,6 +181,7 @@ def _load(options: Options, node: NodeState | None) -> Iterator[str]:
 
 
 def _sleep_lock(node: NodeState | None) -> Iterator[str]:
+    """If the Node asks for a sleep lock or a wake-up timer, test that logind grants the lock."""
     if node is None or not (lock_end(node) or node.wants_timer):
         return
     from fivespot.adapters.node.sleep import block_sleep  # noqa: PLC0415 - saves memory in `run`
@@ -187,6 +192,7 @@ def _sleep_lock(node: NodeState | None) -> Iterator[str]:
 
 
 def _node(options: Options) -> Iterator[str]:
+    """Test that the Node exists, is this host's, and would accept a request. Yield a line for each."""
     with closing(options.client()) as client:
         node = client.read()
         yield f"{client.name} exists{', and carries a reclaim request' if node.requested else ''}"

@@ -22,7 +22,9 @@ from fivespot.core.agent.owner.waking import next_alarm
 
 
 def read_desk(procfs: Procfs, node: NodeState | None, matches: Mapping[int, str], *, on_unlock: bool) -> Desk:
-    """Return the desk. Without logind it has no sessions: the tests of `check` report that.
+    """Collect the facts about this host's sessions, desktops and power, for the warnings of `check`.
+
+    Without logind, the result has no sessions: the tests of `check` report that.
 
     `matches` has the entry of each process that matches, by its id.
     """

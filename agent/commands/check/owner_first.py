@@ -12,7 +12,7 @@ from fivespot.core.agent.resources.rivals import EARLYOOM, earlyoom_warnings, sc
 
 
 def owner_first_warnings(procfs: Procfs, root: Path = Path("/")) -> Iterator[str]:
-    """Yield what defeats `ownerFirst` on the host with this root folder; nothing without its unit."""
+    """Yield a warning for each program that defeats `ownerFirst`; none if that service is not installed."""
     if not os.path.lexists(root / OWNER_FIRST_UNIT.relative_to("/")):
         return
     for arguments in _earlyooms(procfs):

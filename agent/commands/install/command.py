@@ -169,7 +169,7 @@ def install_command(
 
 
 def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
-    """Change the host, and say what runs now."""
+    """Check the host, install the services, and print what runs now."""
     flags = {name: value for name, value in new.options.items() if name != "while-labelled"}
     kubeconfig = flags.pop("kubeconfig", "")
     node_name = flags.pop("node-name", "")

@@ -13,7 +13,10 @@ from fivespot.core.agent.install.units import HIDDEN_FOLDERS
 
 
 def hidden_file_problem(kubeconfigs: Sequence[str], text: bytes | None) -> str:
-    """Return why a service with one of these kubeconfigs and this list cannot work; empty if it can."""
+    """Return an error message if systemd would hide a file that the service needs; else an empty text.
+
+    The service needs one of the `kubeconfigs`, the files that it names, and the program list `text`.
+    """
     for path, what, remedy in _needed(kubeconfigs, text):
         if folder := _hiding_folder(path):
             return f"the service cannot read {what}, because systemd hides {folder} from it; {remedy}"
@@ -21,7 +24,7 @@ def hidden_file_problem(kubeconfigs: Sequence[str], text: bytes | None) -> str:
 
 
 def _needed(kubeconfigs: Sequence[str], text: bytes | None) -> Iterator[tuple[str, str, str]]:
-    """Yield the path of each file, its description, and the remedy."""
+    """Yield each file that the service needs: its path, its description, and the remedy if it is hidden."""
     for path in kubeconfigs:
         remedy = f"copy it to a folder such as {CONFIG.parent}, and name the copy"
         yield path, f"the kubeconfig {path}", f"{remedy} with --kubeconfig"
@@ -34,7 +37,10 @@ def _needed(kubeconfigs: Sequence[str], text: bytes | None) -> Iterator[tuple[st
 
 
 def _named_files(kubeconfig: str) -> Iterator[tuple[str, str]]:
-    """Yield the fields and files of the agent's context. A join may replace an invalid kubeconfig."""
+    """Yield the field name and the path of each file that the agent's context in a kubeconfig refers to.
+
+    An invalid kubeconfig is no error here, because a join may replace it.
+    """
     with suppress(NoCluster):
         merged = merge([kubeconfig], Files())
         context = merged.contexts.get(merged.current or min(merged.contexts, default=""), Entry())

@@ -58,7 +58,10 @@ def _stamps(host_root: str) -> list[object]:
 
 
 def _call_itself(arguments: list[str], host_root: str, text: bytes) -> None:
-    """Run another command of this agent in its own process, because it changes its root to the host's."""
+    """Run another command of this agent in a child process, with `text` as input. Exit if it fails.
+
+    The command needs its own process, because it changes its root folder to the host's.
+    """
     command = [*own_command(), *arguments, "--host-root", host_root]
     done = subprocess.run(command, input=text, check=False)  # noqa: S603 - our own program
     if done.returncode != 0:

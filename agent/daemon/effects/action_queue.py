@@ -14,7 +14,7 @@ class ActionQueue(Generic[A]):
     """Performs actions in their order. Its thread starts with the first one, which saves memory.
 
     Args:
-        name: of the thread.
+        name: the name of the thread.
         perform: performs an action, and returns its result; None if it has none.
         send: takes that result.
     """

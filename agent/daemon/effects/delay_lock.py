@@ -15,7 +15,10 @@ if TYPE_CHECKING:
 
 
 class DelayLock:
-    """Has the descriptor of the lock. `send` takes the signals, and `supplies` reads the power supplies."""
+    """Holds the logind lock that delays a suspend and a shutdown.
+
+    `send` gets logind's signals about these as events. `supplies` reads the power supplies.
+    """
 
     def __init__(
         self, send: Callable[[Event], object], supplies: Callable[[], Iterable[Mapping[str, str]]]
@@ -26,7 +29,7 @@ class DelayLock:
         self._is_following = False
 
     def perform(self, call: SetDelayLock) -> DelayLockAnswered:
-        """Take or end the lock. It is taken only when no signal can be missed."""
+        """Take or release the lock. Subscribe to logind's signals first, so that none is missed."""
         if self._lock is not None:
             self._lock.close()
             self._lock = None
@@ -45,6 +48,7 @@ class DelayLock:
         return DelayLockAnswered()
 
     def _follow(self, signals: Iterator["StopSignal"]) -> None:
+        """Send each signal as an event, and `StopSignalsLost` when the connection ends."""
         with suppress(FivespotError):
             for signal in signals:
                 if signal.begins:

@@ -17,7 +17,7 @@ _KEEP_AT_RISK: Final = "a restart of the agent may lose a `request --until`"
 
 @attrs.frozen
 class StateFiles:
-    """Reads and writes the files, and logs each failure.
+    """Reads and writes the files that outlast a restart of the agent, and logs each failure.
 
     Attributes:
         list_copy: the copy of the Node's list. The keep is stored beside it.
@@ -33,7 +33,7 @@ class StateFiles:
         return () if self.waiting is None else self.waiting.read()
 
     def read_keep(self) -> Keep | None:
-        """Return the last agent's keep."""
+        """Return the keep that the agent has stored before its restart; None without one."""
         try:
             return read_keep(self.list_copy.parent)
         except OSError as error:

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 
 def call_node(client: "ReclaimRequester", call: NodeCall) -> NodeRead | NodeMissing | CallFailed:
-    """Perform a call, and return its result."""
+    """Read or patch the Node, and return the result or the error as an event."""
     try:
         node = _send(client, call)
     except NotJoined as error:

@@ -10,7 +10,10 @@ from fivespot.core.agent.events import KubernetesSearched
 
 
 def log_or_exit(telemetry: Telemetry, action: Log | SetProblem | Exit) -> None:
-    """Perform an action. One thread does both, so that the log has the reason for an exit."""
+    """Write a log line, set a problem for /readyz, or end the process.
+
+    One thread does all of these, so that the reason for an exit is logged before the exit.
+    """
     match action:
         case Log():
             telemetry.matches += action.matches
@@ -26,14 +29,14 @@ def log_or_exit(telemetry: Telemetry, action: Log | SetProblem | Exit) -> None:
 
 
 class KubernetesSearch:
-    """Finds a kubelet or a pod. While the last one still runs, it reads no other process."""
+    """Finds a process of a kubelet or a pod. While the one found last still runs, it reads no other."""
 
     def __init__(self, procfs: Procfs) -> None:
         self._procfs = procfs
         self._last: NamedProcess | None = None
 
     def perform(self, _action: FindKubernetes) -> KubernetesSearched:
-        """Search, and return the result."""
+        """Search for a kubelet or a pod, and return the result as an event."""
         self._last = self._procfs.kubernetes_process(self._last)
         if self._last is None:
             return KubernetesSearched()

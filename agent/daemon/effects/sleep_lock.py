@@ -16,14 +16,14 @@ if TYPE_CHECKING:
 
 
 class LockHolder:
-    """Has the descriptor of the lock, which ends with this process. `supplies` reads the power supplies."""
+    """Holds logind's sleep lock, which ends with this process. `supplies` reads the power supplies."""
 
     def __init__(self, supplies: Callable[[], Iterable[Mapping[str, str]]] = power_supplies) -> None:
         self._supplies = supplies
         self._lock: Inhibitor | None = None
 
     def perform(self, call: SleepCall) -> Event | None:
-        """Perform a call, and return its result."""
+        """Perform a `SleepCall`, and return its result as an event; None for `ReleaseLock`."""
         from fivespot.adapters.node import sleep  # noqa: PLC0415 - saves memory
 
         match call:

@@ -6,7 +6,7 @@ from fivespot.core.errors import FivespotError
 
 
 def call_systemd(call: SetTimer) -> TimerAnswered:
-    """Perform the call, and return its result."""
+    """Set or remove the wake-up timer in systemd, and return the result as an event."""
     from fivespot.adapters.node.wake_timer import set_timer  # noqa: PLC0415 - saves memory
 
     try:

@@ -15,7 +15,7 @@ _LONGEST_WAIT: Final = 10.0
 
 
 def host_clocks() -> Clocks:
-    """Return the present."""
+    """Return the current time on the host's three clocks."""
     return Clocks(datetime.now(UTC), time.clock_gettime(time.CLOCK_BOOTTIME), time.monotonic())
 
 

@@ -16,14 +16,17 @@ from fivespot.core.errors import FivespotError
 
 @attrs.frozen
 class HostMonitor:
-    """Reads only what list and Node ask for. `processor_times` reads the owner's control groups."""
+    """Reads the sessions, the load and the memory, as far as the program list and the Node ask for them.
+
+    `processor_times` reads the owner's control groups.
+    """
 
     sessions: SessionMonitor
     memory: MemoryMonitor
     processor_times: Callable[[], Mapping[str, float]]
 
     def check(self, state: AgentState, programs: Programs) -> HostChecked:
-        """Return the readings."""
+        """Take the readings of the host, and return them as an event."""
         if needs_sessions(state):
             self.sessions.start()
         self.memory.check(state.node)
@@ -47,7 +50,7 @@ class HostMonitor:
 
 
 def _is_missing(file: str) -> bool:
-    """Return False also if its folder cannot be read: in doubt, the agent stays."""
+    """Whether a file is known to be missing. If its folder is unreadable, return False: the agent stays."""
     try:
         return not Path(file).exists()
     except OSError:

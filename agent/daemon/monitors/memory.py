@@ -1,4 +1,4 @@
-"""The agent's part of `ownerFirst`: the unit has no network, so the two share files (ADR/0056)."""
+"""The agent's part of `ownerFirst`. That service has no network, so the two share files (ADR/0056)."""
 
 import os
 from pathlib import Path
@@ -20,21 +20,24 @@ from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.resources.own_pods import ListSchedule, OwnPods
 
 _CHECK: Final = 0.2
-"""Seconds between two reads of the unit's words. A Job counts a pod a second or two after its end."""
+"""Seconds between two reads of the shortage report. A Job counts a pod a second or two after its end."""
 _IDLE_CHECK: Final = 2.0
-"""The same between two loans."""
+"""Seconds between two such reads while the host is not lent."""
 _PART: Final = "own pods"
 
 
 class MemoryMonitor:
-    """Tells the unit which pods are the Node's own, and sends the unit's words for the heartbeat.
+    """Exchanges files with the service `owner-first`: the Node's own pods, and the memory shortage.
+
+    It writes which pods belong to the Node. It reads the service's shortage report, and sends that as an
+    event for the heartbeat.
 
     Args:
-        store: takes the words.
+        store: gets the shortage report as an event.
         client: lists the pods. It has a connection of its own, so that no request waits for a list.
-        folder: the unit's. While it is missing, nothing is done.
-        file: for the own pods.
-        telemetry: gets the problem.
+        folder: the state folder of `owner-first`. While it is missing, nothing is done.
+        file: the file to which the Node's own pods are written.
+        telemetry: gets the problem if the pods cannot be listed, or the file cannot be written.
     """
 
     def __init__(
@@ -54,11 +57,14 @@ class MemoryMonitor:
         self._thread = Thread(target=self._run, name="memory", daemon=True)
 
     def is_owner_first(self) -> bool:
-        """Whether the unit gives the owner precedence over the pods."""
+        """Whether `owner-first` gives the owner precedence over the pods now."""
         return self._has_unit() and in_force(self._folder)
 
     def check(self, node: NodeState | None) -> None:
-        """Follow the Node of this host. Also read the words, because the thread may wait for a list."""
+        """Tell the thread if the Node's loan has changed. During a loan, also read the shortage report.
+
+        The thread reads that report too, but it may be waiting for a list of pods.
+        """
         if node is not self._node:
             self._node = node
             self._follow(node.loan_id if node is not None and self._has_unit() else None)
@@ -66,10 +72,11 @@ class MemoryMonitor:
             self._read_shortage()
 
     def _has_unit(self) -> bool:
-        """Whether the unit's folder exists, and this user may enter it."""
+        """Whether the state folder of `owner-first` exists, and this user may enter it."""
         return os.access(f"{self._folder}/.", os.X_OK)
 
     def _follow(self, loan: str | None) -> None:
+        """If the loan has changed, wake or start the thread, so that it lists the pods again."""
         if loan == self._loan:
             return
         self._loan = loan
@@ -78,7 +85,7 @@ class MemoryMonitor:
             self._thread.start()
 
     def _read_shortage(self) -> str:
-        """Return the unit's words, and send them if they are new."""
+        """Return the shortage report of `owner-first`, and send it as an event if it has changed."""
         words = read_shortage(self._folder / SHORTAGE)
         if words != self._store.state.heartbeats.shortage:
             self._store.send(ShortageRead(words))
@@ -90,7 +97,7 @@ class MemoryMonitor:
             self._poll()
 
     def _poll(self) -> None:
-        """Read the unit's words, and list the pods if that is due."""
+        """Read the shortage report, and list the pods if that is due."""
         if self._changed.is_set():
             self._changed.clear()
             self._schedule = ListSchedule()
@@ -102,7 +109,7 @@ class MemoryMonitor:
             self._schedule = self._schedule.after_list(self._store.clocks().awake, succeeded=succeeded)
 
     def _list(self) -> bool:
-        """Bring the file up to date, and return whether that has worked."""
+        """List the Node's own pods, and write them to the file. Return whether that has worked."""
         before = read_own_pods(self._file)
         problem = ""
         own = attrs.evolve(before, closed=self._loan == "")

@@ -39,7 +39,7 @@ class _Counted:
 
 
 class _Reading(NamedTuple):
-    """The job that reads one process, with the matcher and the process's record at its start."""
+    """A job that reads one process, with the matcher and the `_Counted` entry from when the job started."""
 
     job: Job[Examined | None]
     pid: int
@@ -49,7 +49,9 @@ class _Reading(NamedTuple):
 
 
 class Programs:
-    """The processes of the host, as far as they match. Only `any_runs` may wait for a read that is late.
+    """Matches the host's processes with the program list, and remembers those that match.
+
+    Only `any_runs` may wait for a slow read of /proc.
 
     `report` takes a match's reason and executable. If it returns False, the next scan calls it again.
     """
@@ -95,7 +97,7 @@ class Programs:
         return _TOO_MANY if waiting() >= LIMIT_OLD else ""
 
     def use(self, config: AgentConfig) -> None:
-        """Take another list. A process no longer counts by an entry that this list lacks."""
+        """Switch to another program list. Forget the processes that matched by an entry which it lacks."""
         before = self._matcher
         self._matcher = Matcher(config)
         self._counted = {
@@ -105,7 +107,7 @@ class Programs:
         }
 
     def report_again(self) -> None:
-        """Let the next scan report the processes that are reported already."""
+        """Make the next scan report all matching processes, also those that were reported before."""
         for counted in self._counted.values():
             counted.reported = False
 
@@ -121,7 +123,7 @@ class Programs:
         self._paused_until = 0.0
 
     def proceed(self) -> None:
-        """Take the results that were late, and match one process of the scan."""
+        """Handle the slow reads that have finished meanwhile, and match the next process of the scan."""
         for reading in [it for it in self._late if it.job.wait(0)]:
             self._late = [it for it in self._late if it is not reading]
             self._take(reading)
@@ -129,7 +131,7 @@ class Programs:
             self.examine(self._unread.pop(), announced=False)
 
     def examine(self, pid: int, *, announced: bool) -> None:
-        """Match one process, and report it if it is new. If its read is late, `proceed` does that."""
+        """Match one process, and report a new match. If the read is slow, `proceed` handles it later."""
         counted = self._counted.get(pid)
         earlier = counted.earlier if counted else None
         examine = functools.partial(
@@ -142,7 +144,7 @@ class Programs:
             self._late = [*self._late, reading]
 
     def any_runs(self) -> bool:
-        """Return whether a process that counts has not ended. One is enough, and a browser has dozens."""
+        """Return whether any matching process still runs. Stop at the first one: a browser has dozens."""
         while self._counted:
             pid, counted = next(iter(self._counted.items()))
             if self._procfs.runs(pid, counted.started):
@@ -151,6 +153,7 @@ class Programs:
         return False
 
     def _take(self, reading: _Reading) -> None:
+        """Record the result of a finished read. If the program list has changed since, read again."""
         if reading.matcher is not self._matcher:
             self.examine(reading.pid, announced=reading.announced)
             return
@@ -174,6 +177,7 @@ class Programs:
             self._counted.pop(facts.pid, None)
 
     def _count(self, facts: ProcessFacts, hit: Hit) -> None:
+        """Remember a matching process. Report and log it, unless that was done before."""
         at = datetime.now(UTC)
         counted = self._counted.get(facts.pid)
         if counted is None or counted.started != facts.started:
@@ -200,6 +204,6 @@ class Programs:
 
 
 def _names(facts: ProcessFacts) -> dict[str, str]:
-    """Return the fields of a log line. It has no arguments: they may hold secrets."""
+    """Return a process's name and executable as log fields. Arguments are left out: they may be secret."""
     names = {"comm": facts.comm, "exe": facts.exe or b""}
     return {key: one_line(name.decode("utf-8", "backslashreplace")) for key, name in names.items()}

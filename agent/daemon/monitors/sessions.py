@@ -33,7 +33,7 @@ class SessionMonitor:
         self._stopped.set()
 
     def desktop(self) -> Desktop:
-        """Return what logind shows now. This does not wait."""
+        """Return the last known state of the sessions, without waiting for logind."""
         return Desktop() if self._follower is None else Desktop(self._problem, self._follower.sign)
 
     def _run(self) -> None:

@@ -25,14 +25,14 @@ _DETECTOR_RETRY: Final = 300.0
 
 
 class Watcher:
-    """Sends what it finds among the processes.
+    """Watches the host's processes, and sends matches, scan results and readings to the store as events.
 
     Args:
         store: takes the events.
-        file: has the list; None if the Node has it.
+        file: the file with the program list; None if the list comes from the Node.
         procfs: reads the processes.
         choice: which detector to open.
-        host: has the other readings.
+        host: takes the readings that are not about processes, such as sessions and load.
         telemetry: gets the matches, and the detector in use.
 
     Raises:
@@ -73,7 +73,7 @@ class Watcher:
             self.close()
 
     def close(self) -> None:
-        """Close the detector, and connect to logind no more."""
+        """Close the detector, and stop reconnecting to logind."""
         self._detector.source.close()
         self._host.sessions.stop()
 
@@ -84,7 +84,7 @@ class Watcher:
         self.finish_scan()
 
     def check(self) -> None:
-        """Send the state of the list and of the host, and begin the scan that follows from it."""
+        """Send a changed program list and the host's readings, and begin the scans that result."""
         now = self._store.clocks().awake
         self._check_at = now + _CHECK_INTERVAL
         if self._choice is Choice.AUTO and self._detector.name is Choice.POLL and now >= self._retry_at:
@@ -122,6 +122,7 @@ class Watcher:
         return _CHECK_INTERVAL if self._programs.is_done else JOB_WAIT
 
     def _report(self, reason: str, executable: str) -> bool:
+        """Send a match. Return False if it cannot lead to a request now, and has to be reported again."""
         return expects_request(self._store.send(Matched(reason, executable)))
 
     def _check_file(self) -> None:
@@ -144,6 +145,7 @@ class Watcher:
             self._is_scanning = True
 
     def _scan_next(self) -> None:
+        """Match the next process of the scan. After the last one, send `ScanFinished`."""
         self._programs.proceed()
         if self._is_scanning and self._programs.is_done:
             self._is_scanning = False

@@ -29,9 +29,9 @@ class EntryPattern:
 
     Attributes:
         entry: the entry as it was written.
-        destination: the list of the pattern.
+        destination: the list of `reclaim.toml` that gets the pattern.
         pattern: the pattern in that list.
-        reason: why, as the end of a sentence that begins with the entry.
+        reason: what the entry matches, or why it is left out. It ends a sentence that begins with the entry.
     """
 
     entry: str
@@ -111,6 +111,7 @@ def _origin(entry: str) -> EntryPattern:
 
 
 def _meaning(pattern: Pattern) -> str:
+    """Return what a pattern matches, as the end of a sentence that begins with its entry."""
     if pattern.in_command_line:
         why = why_no_name(pattern.text) or f"is written {ARGV_PREFIX}"
         meaning = f"{why}: looked for in the command line{', as whole arguments' if pattern.exact else ''}"
@@ -126,6 +127,7 @@ def _patterns(entries: Sequence[EntryPattern], destination: Destination) -> tupl
 
 
 def _list(destination: Destination, patterns: Sequence[str], found: Sequence[EntryPattern]) -> Iterator[str]:
+    """Yield the TOML lines of one list of patterns, with comments that explain the entries behind them."""
     if not patterns:
         yield f"{destination.value} = []"
         return

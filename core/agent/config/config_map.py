@@ -34,12 +34,15 @@ _KNOWN_KEY: Final = re.compile(rf"^{_COMMENT}(?=(?:{'|'.join(KEYS)}) = )", re.MU
 
 
 def for_older_agents(text: str) -> str:
-    """Return a generated configuration with each later key as a comment. Its value has to fit on its line."""
+    """Comment out the keys that were added after the first release, so that older agents accept the text.
+
+    `text` is a generated configuration. The value of each such key has to fit on its line.
+    """
     return _LATER_KEY.sub(_COMMENT, text)
 
 
 def with_known_keys(text: str) -> str:
-    """Return the reverse of `for_older_agents`. The keys of later releases stay comments."""
+    """Undo `for_older_agents` for the keys that this release knows. Those of later releases stay comments."""
     return _KNOWN_KEY.sub("", text)
 
 

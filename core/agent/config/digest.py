@@ -9,13 +9,19 @@ from fivespot.core.protocol.heartbeat import Heartbeat
 
 
 def list_digest(config: AgentConfig) -> str:
-    """Return a digest of the patterns, without order, comments and other keys: a person may write it."""
+    """Return a digest of the patterns of a configuration.
+
+    It ignores their order, comments and other keys, because a person may write the same list by hand.
+    """
     entries = sorted({pattern.entry for pattern in config.patterns})
     return f"{zlib.crc32(json.dumps(entries).encode()):08x}"
 
 
 @functools.lru_cache(maxsize=256)
 def confirmation(text: str) -> Heartbeat:
-    """Return what a healthy agent with this `reclaim.toml` reports, or raise InvalidConfig as it does."""
+    """Return the heartbeat of a healthy agent with this `reclaim.toml`.
+
+    Raise InvalidConfig if the agent would refuse the text.
+    """
     config = parse(text.encode())
     return Heartbeat(digest=list_digest(config), fulfilled=frozenset(config.triggers))

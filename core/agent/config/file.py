@@ -101,17 +101,17 @@ class AgentConfig:
 
     @functools.cached_property
     def causes(self) -> tuple[str, ...]:
-        """All that requests the machine back, in words."""
+        """The programs and triggers that request the machine back, as texts for a person."""
         return (*self.looks_for, *events_of(self.triggers))
 
     @property
     def armed(self) -> bool:
-        """Whether anything requests the machine back."""
+        """Whether the configuration has any program or trigger that requests the machine back."""
         return bool(self.causes)
 
 
 def parse(data: bytes) -> AgentConfig:
-    """Read a configuration, each pattern once. Raise InvalidConfig for invalid TOML, keys or values."""
+    """Parse a `reclaim.toml`, and drop repeated patterns. Raise InvalidConfig if anything is invalid."""
     text = _text(data)
     file = _File(_document(text), lines(text))
     file.refuse_unknown_keys()
@@ -215,7 +215,7 @@ class _File:
 
 
 def _command(text: str) -> Pattern:
-    """Read an entry of `match_commands`. A prefix counts, too: as a name, `exact:code` would never match."""
+    """Parse an entry of `match_commands`, with its prefixes: as a name, `exact:code` would never match."""
     pattern = read_entry(text)
     return pattern if pattern.qualifiers or text.lstrip().startswith(ARGV_PREFIX) else Pattern(pattern.text)
 

@@ -61,14 +61,17 @@ def config_mistakes(config: AgentConfig) -> list[str]:
 
 
 def may_be_list(entry: str) -> bool:
-    """Whether only its author knows if an entry is one program: `java blender` looks like `npm start`."""
+    """Whether an entry could be several programs written as one, which only its author can tell.
+
+    For example, the list `java blender` looks like the single command `npm start`.
+    """
     text = read_entry(entry).text
     is_command = _OPTION.search(text) and not _AFTER_COMMAND.search(text)
     return ARGV_PREFIX not in entry and not _PLAIN.fullmatch(text) and not is_command
 
 
 def _listed(text: str) -> list[str]:
-    """Return the programs of a text that is a list; else only the text."""
+    """Split a text that looks like a list of programs. Return any other text as the only item."""
     has_option = _OPTION.search(text) is not None
     if _PUNCTUATION.search(text) and (", " in text or "\n" in text or not has_option):
         return _PUNCTUATION.split(text)
@@ -96,6 +99,7 @@ def _as_typed(text: str) -> str:
 
 
 def _cancels(exception: Pattern, pattern: Pattern) -> bool:
+    """Whether an exception has the same text as a pattern, and excludes all that the pattern matches."""
     as_wide = exception.exact <= pattern.exact and exception.ignore_case >= pattern.ignore_case
     return as_wide and (exception.text, exception.in_command_line) == (pattern.text, pattern.in_command_line)
 

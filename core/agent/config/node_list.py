@@ -20,10 +20,10 @@ NO_LIST: Final = (
 
 
 def listed_in(text: str) -> AgentConfig:
-    """Return the configuration in the annotation. Raise InvalidConfig.
+    """Parse the configuration in a Node's annotation. Raise InvalidConfig if it is invalid.
 
-    Only what a spec can say counts. Other accounts may be able to write the text, and must not
-    choose who may use the socket, or how often a root service reads all processes.
+    Only the settings that a machine's spec can express are kept. Other accounts may be able to write the
+    text, and must not choose who may use the socket, or how often a root service reads all processes.
     """
     found = parse(with_known_keys(text).encode(errors="replace"))
     return AgentConfig(

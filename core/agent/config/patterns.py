@@ -27,7 +27,7 @@ class Pattern:
     """A text, and how the agent compares it with a process.
 
     Attributes:
-        text: without prefixes.
+        text: the name or text to look for, without prefixes.
         in_command_line: whether it is searched in the command line; otherwise it is the name of a program.
         exact: whether only whole names and whole arguments count.
         ignore_case: whether `Java` and `java` are the same.
@@ -88,7 +88,7 @@ def read_entry(entry: str) -> Pattern:
 
 
 def why_no_name(text: str) -> str:
-    """Return why a text is no program's name, such as `contains a slash`; empty if it does."""
+    """Return why a text cannot be a program's name, such as `contains a slash`; empty if it can be one."""
     if "/" in text:
         return "contains a slash"
     if _BLANK.search(text):

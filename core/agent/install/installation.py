@@ -35,11 +35,11 @@ class Installation:
     """The settings of the agent's services on a host.
 
     Attributes:
-        text: its own list; None if it follows its machine's spec.
-        last_list: what it has last read from its Node, if it follows.
-        owner_first: whether the second service is installed.
-        options: of `run`, by name without dashes. A flag has an empty value.
-        proxy: the file with the service's proxy variables.
+        text: the content of the agent's own program list; None if it follows its machine's spec.
+        last_list: the list that the agent has last read from its Node, if it follows the spec.
+        owner_first: whether the service `owner-first` is installed.
+        options: the options of `run`, by name without dashes. A flag has an empty value.
+        proxy: the content of the file with the service's proxy variables.
     """
 
     text: bytes | None
@@ -50,12 +50,12 @@ class Installation:
 
     @property
     def is_the_pods(self) -> bool:
-        """Whether the pod of the DaemonSet keeps it up to date."""
+        """Whether the DaemonSet's pod has made this installation, and keeps it up to date."""
         return _OF_THE_POD in self.options
 
     @property
     def config(self) -> AgentConfig:
-        """What it looks for, as far as the host knows."""
+        """The agent's own configuration, else the last one from its Node; an empty one if it is invalid."""
         try:
             return parse(self.last_list if self.text is None else self.text)
         except InvalidConfig:
@@ -70,7 +70,7 @@ class Given:
         text: the list of --program, --on-unlock or --config; None without these.
         is_generated: whether that list is from --program or --on-unlock.
         default_text: the file at the default of --config. With --host-root, it is not the host's file.
-        owner_first: None without either flag.
+        owner_first: True for --owner-first, False for --no-owner-first, None without either flag.
         options, proxy: as in `Installation`.
     """
 
@@ -101,7 +101,7 @@ def installed(
 
 
 def next_installation(old: Installation | None, given: Given, file: bytes | None) -> Installation:
-    """Return what `install` leaves on a host with this `reclaim.toml`.
+    """Return the settings after `install`. `file` is the host's present `reclaim.toml`, if it has one.
 
     A given list replaces all settings. Without one, only the given settings change.
 
@@ -130,7 +130,7 @@ def next_installation(old: Installation | None, given: Given, file: bytes | None
 
 
 def kept_options(options: Mapping[str, str], given: Iterable[str]) -> dict[str, str]:
-    """Return the options of a service that still count beside the options with these names."""
+    """Return the options of an installed service that stay, because no option in `given` replaces them."""
     replaced = set(given)
     if replaced & _DETECTOR:
         replaced |= _DETECTOR
@@ -143,7 +143,7 @@ def option_words(options: Mapping[str, str]) -> list[str]:
 
 
 def foreign_program_warning(program: bytes | None) -> str:
-    """Return what to say after `install` has replaced this file; empty if it was the agent's, or missing."""
+    """Return a warning if the file that `install` has replaced was not our agent; else an empty text."""
     if not program or program.startswith(_OUR_PROGRAMS):
         return ""
     return (
@@ -171,6 +171,7 @@ def losses(old: Installation, new: Installation) -> Iterator[str]:
 
 
 def _list_losses(old: AgentConfig, new: AgentConfig) -> Iterator[str]:
+    """Yield a sentence for each program, trigger or setting that the new configuration drops or weakens."""
     if gone := _beyond(old, new, exception=False):
         yield f"the agent no longer looks for {gone}"
     if old.armed and (added := _beyond(new, old, exception=True)):
@@ -187,7 +188,10 @@ def _list_losses(old: AgentConfig, new: AgentConfig) -> Iterator[str]:
 
 
 def _beyond(one: AgentConfig, other: AgentConfig, *, exception: bool) -> str:
-    """Return the entries, or the exceptions, of one list that match more than any of the other list."""
+    """Return the entries of `one` that no entry of `other` covers, joined by commas.
+
+    With `exception`, compare the exceptions instead of the wanted programs.
+    """
     return ", ".join(
         it.entry
         for it in one.patterns
@@ -196,7 +200,7 @@ def _beyond(one: AgentConfig, other: AgentConfig, *, exception: bool) -> str:
 
 
 def _covers(wide: Pattern, narrow: Pattern) -> bool:
-    """Whether a pattern matches all that another one matches."""
+    """Whether `wide` matches every process that `narrow` matches."""
     return (
         (wide.exception, wide.in_command_line) == (narrow.exception, narrow.in_command_line)
         and (narrow.exact or not wide.exact)

@@ -134,11 +134,11 @@ def agent_unit(
     proxy: bool = False,
     follows: bool = False,
 ) -> str:
-    """Return the unit of the agent.
+    """Return the text of the agent's systemd unit.
 
     Args:
-        kubeconfig: its path; empty lets the agent find it at each join.
-        node_name: empty lets the agent find it at each join.
+        kubeconfig: the path of the kubeconfig; empty lets the agent find it at each join.
+        node_name: the name of the Node; empty lets the agent find it at each join.
         leaves_with: a file. The service removes itself when this file, its Node or the Node's label is gone.
             Without a file, the service waits for the next join.
         flags: further arguments of `run`.
@@ -184,6 +184,7 @@ def follows_node(unit: str) -> bool:
 
 
 def _words(unit: str, key: str) -> list[str]:
+    """Return the words of all lines of a unit that begin with `key`; none if a quote is not closed."""
     lines = [
         line.removeprefix(key) for line in unit.replace("\\\n", " ").splitlines() if line.startswith(key)
     ]
@@ -201,7 +202,10 @@ def proxy_file(environment: Mapping[str, str]) -> str:
 
 
 def is_by_hand(unit: str) -> bool:
-    """Whether a unit runs this agent, and is not from the DaemonSet. finos/5-spot's runs another program."""
+    """Whether a unit runs this agent, and was installed by hand and not by the DaemonSet.
+
+    The unit of finos/5-spot has the same name, but runs another program.
+    """
     settings = "\n".join(line for line in unit.splitlines() if not line.startswith("#"))
     return "5spot-agent run" in settings and "--while-labelled" not in settings
 
@@ -214,10 +218,10 @@ def is_old_by_hand(unit: str) -> bool:
 
 
 def _argument(word: str) -> str:
-    """Return one word of a command, where systemd also expands $."""
+    """Quote one word for the command line of a unit, where systemd also expands $."""
     return _quoted(word).replace("$", "$$")
 
 
 def _quoted(word: str) -> str:
-    """Return one word of a unit file. systemd knows JSON's escapes, and expands % (systemd.syntax(7))."""
+    """Quote one word for a unit file. systemd knows JSON's escapes, and expands % (systemd.syntax(7))."""
     return json.dumps(word, ensure_ascii=False).replace("%", "%%")

@@ -31,7 +31,10 @@ class CommandLine:
 def command_line(
     argv: tuple[bytes, ...], paths: Iterable[bytes], fold: Callable[[bytes], bytes], *, mentions_only: bool
 ) -> CommandLine:
-    """Return the forms of a command line. `paths` lead to its executable, and `fold` applies to all texts."""
+    """Return the forms of a command line in which a text is searched.
+
+    `paths` are the paths of its executable. `fold` is applied to all texts, to ignore case if wanted.
+    """
     line = fold(b" ".join(argv))
     arguments = line[len(fold(argv[0])) :] if argv else b""
     by_path = {fold(path): fold(path) + arguments for path in paths}
@@ -65,6 +68,7 @@ class TextSearch:
         )
 
     def _begins_in(self, path: bytes, line: bytes) -> bool:
+        """Whether the text occurs in `line`, and starts within the program's `path` at its beginning."""
         match = self._bounded.search(line, 0, len(path) + len(self._text))
         if match is None or match.start() >= len(path):
             return False

@@ -7,7 +7,7 @@ from fivespot.core.agent.matching.process import ProcessFacts
 
 
 class Earlier(NamedTuple):
-    """A hit, and the start and the names that its process had then."""
+    """An earlier hit of a process, with the start time, executable and name that the process had then."""
 
     hit: Hit
     started: int
@@ -15,10 +15,10 @@ class Earlier(NamedTuple):
     comm: bytes
 
     def hit_for(self, facts: ProcessFacts) -> Hit | None:
-        """Return the hit if it still counts for the process with its pid.
+        """Return the earlier hit if it still applies to the process that has this pid now; else None.
 
-        A launcher counts after it has become another program. A mere title does not: sshd changes it back
-        when the last terminal of a connection closes.
+        A launcher still counts after it has executed another program. A hit on a process title does not last:
+        sshd changes its title back when the last terminal of a connection closes.
         """
         only_title = self.hit.field is Field.ARGV and (facts.exe, facts.comm) == (self.exe, self.comm)
         return self.hit if facts.started == self.started and (facts.hangs or not only_title) else None

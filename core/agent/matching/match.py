@@ -91,9 +91,10 @@ class Matcher:
                 self._paths.setdefault(basename(path), []).append(path)
 
     def possible_links(self, facts: ProcessFacts) -> list[bytes]:
-        """Return the paths in patterns that belong in `facts.links` if they lead to the executable.
+        """Return the paths in patterns that may be symbolic links to the process's executable.
 
-        They have the name that started the process. `/usr/bin/vi` may link to busybox, which is also `ls`.
+        The caller resolves them, and adds those that are to `facts.links`. Only paths with the name by which
+        the process was started are returned: `/usr/bin/vi` may link to busybox, which is also `ls`.
         """
         if not self._paths or facts.exe is None:
             return []
@@ -142,7 +143,7 @@ class Matcher:
         return attrs.evolve(hit, executable=one_line(executable))
 
     def by_name(self, facts: ProcessFacts) -> Hit | None:
-        """Return the hit of a process's names and arguments, whether or not the process counts."""
+        """Match only a process's names and arguments, and ignore all exclusions. Return the hit, or None."""
         wanted = self._for_windows[0] if facts.is_of_windows else self._wanted
         return _first_hit(wanted, facts, comm_is_old=False)
 
@@ -187,6 +188,7 @@ class _Group:
         return self._by_argument(facts, exe) if self._texts else None
 
     def _by_name(self, facts: ProcessFacts, comm: bytes, exe: bytes, operands: Sequence[bytes]) -> Hit | None:
+        """Return a hit if a pattern equals the name of the executable, `comm`, or an interpreted program."""
         executable = self._fold(basename(exe))
         if pattern := self._named(executable):
             return Hit(pattern, Field.EXE)
@@ -206,6 +208,7 @@ class _Group:
         return self._commands.get(name) or self._commands.get(bare(name))
 
     def _by_word(self, exe: bytes, operands: Sequence[bytes]) -> Hit | None:
+        """Return a hit if a pattern is a whole word in the path of the executable or of its script."""
         for field, path in ((Field.EXE_WORD, exe), *((Field.OPERAND_WORD, operand) for operand in operands)):
             folded = self._fold(path)
             match = (self._in_paths and self._in_paths.search(folded)) or (
@@ -216,6 +219,7 @@ class _Group:
         return None
 
     def _by_argument(self, facts: ProcessFacts, exe: bytes) -> Hit | None:
+        """Return a hit if the text of a pattern occurs in the command line."""
         paths = (exe, *facts.links)
         line = command_line(facts.argv, paths, self._fold, mentions_only=mentions_only(facts, exe))
         return next(
@@ -229,7 +233,11 @@ class _Group:
 
 
 def _spared(exceptions: Sequence[_Group], facts: ProcessFacts) -> Miss | Undecided | None:
-    """Return the answer for a process that an exception matches, or may match; None if it counts."""
+    """Apply the `except:` patterns to a matching process. Return None if the process still counts.
+
+    Return a Miss if an exception matches, or if the process has ended before its arguments were read. Return
+    Undecided while it has no arguments yet.
+    """
     if facts.in_exec and not facts.is_dead:
         return UNDECIDED  # an exception may be in the arguments
     if _first_hit(exceptions, facts, comm_is_old=False):
@@ -265,6 +273,7 @@ def _lower(text: bytes) -> bytes:
 
 
 def _words(patterns: Sequence[bytes]) -> re.Pattern[bytes] | None:
+    """Return a regular expression that finds any of the patterns as a whole word; None without patterns."""
     if not patterns:
         return None
     either = b"|".join(re.escape(pattern) for pattern in patterns)
@@ -288,7 +297,7 @@ def names_of(facts: ProcessFacts) -> tuple[bytes, list[bytes]]:
 
 
 def _claimed(argv: tuple[bytes, ...]) -> bytes:
-    """Return the path in the first argument, if the executable is unknown. `nginx: worker` is no path."""
+    """Return argv[0] as a stand-in for an unknown executable; empty for a title such as `nginx: worker`."""
     first = argv[0] if argv else b""
     return b"" if any(byte <= ord(" ") for byte in first) else first.removeprefix(b"-")
 

@@ -102,6 +102,7 @@ class NearMisses:
         return NearMiss(found, Nearness.TRUNCATED) if found else None
 
     def _with_number(self, facts: ProcessFacts) -> NearMiss | None:
+        """Return a near miss if a name of the process is a pattern followed by a digit, as in `idea64`."""
         if facts.in_pod:
             return None
         exe, operands = names_of(facts)
@@ -110,6 +111,7 @@ class NearMisses:
         return NearMiss(found, Nearness.NUMBER) if found else None
 
     def _wrapper(self, facts: ProcessFacts) -> NearMiss | None:
+        """Return a near miss if the arguments of a launcher or a shell name a listed program."""
         exe, _ = names_of(facts)
         name = basename(exe)
         if launches(name) or (interpreter(name) in INTERPRETERS and mentions_only(facts, exe)):

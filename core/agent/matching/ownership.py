@@ -33,7 +33,8 @@ def is_system_job(facts: ProcessFacts, programs: Iterable[bytes], entry: str) ->
     Args:
         facts: the process.
         programs: the paths of its executable, and of the scripts that this interprets.
-        entry: the text that matches it. If that has the folder of the script, its author means this script.
+        entry: the text of the pattern that matches it. If that names the script's folder, its author wants
+            this script to count.
     """
     if _UPGRADE.search(facts.cgroup or b""):
         return True

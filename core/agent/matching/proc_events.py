@@ -32,7 +32,7 @@ _COMM = 0x200
 
 @attrs.frozen
 class Ack:
-    """The answer to a subscription: its number plus 1, and an errno (0: accepted)."""
+    """The kernel's response to a subscription: the subscription's number plus 1, and an errno or 0."""
 
     number: int
     error: int

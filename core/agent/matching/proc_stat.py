@@ -19,7 +19,7 @@ _EXIT_SIGNAL = 35
 
 @attrs.frozen(kw_only=True)
 class Stat:
-    """One reading. `group` is the process group, and `is_thread` is false for the first thread."""
+    """One reading of /proc/PID/stat. `group` is the process group; `is_thread` is false for a main thread."""
 
     comm: bytes
     state: str

@@ -64,7 +64,7 @@ class ProcessFacts:
 
     @property
     def is_dead(self) -> bool:
-        """Whether it has ended, or is ending. A zombie still waits for its parent to collect it."""
+        """Whether it has ended, or is ending. A zombie counts as ended."""
         return self.exiting or self.state in DEAD
 
     @property
@@ -124,7 +124,10 @@ class Itself:
 
     @property
     def needs_lineage(self) -> bool:
-        """Whether only their ancestors identify its children. In a cgroup of its own, the cgroup suffices."""
+        """Whether a process's ancestors must be read to tell if it is a child of the agent.
+
+        That is unnecessary if the agent has a cgroup of its own.
+        """
         return self.pid != 0 and self.cgroup is None
 
 
@@ -160,7 +163,7 @@ class Exclusion(enum.StrEnum):
 
 
 def excluded_by_nature(facts: ProcessFacts, *, announced: bool) -> Exclusion | None:
-    """Return why a process never counts, as far as its own facts tell.
+    """Return why a process never counts, such as being a kernel thread or a zombie; None if it may count.
 
     Args:
         facts: the process.
@@ -177,9 +180,11 @@ def excluded_by_nature(facts: ProcessFacts, *, announced: bool) -> Exclusion | N
 
 
 def is_agent(facts: ProcessFacts, itself: Itself) -> bool:
-    """Whether it is the agent's: itself, a thread, ancestor or descendant, its cgroup or executable.
+    """Whether a process belongs to the agent, and so never counts as the owner's.
 
-    The other commands of the archive run in a Python that the owner uses too. They have a mark or a name.
+    That is the agent itself, its threads, ancestors and descendants, and all that share its cgroup or
+    executable. The other commands of the archive run in a Python that the owner uses too. They are recognized
+    by the argument `-X5spot-agent`, or by their process name.
     """
     return (
         (facts.pid, facts.started) in itself.family

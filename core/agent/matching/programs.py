@@ -31,7 +31,7 @@ def undeleted(path: bytes) -> bytes:
 
 
 def bare(name: bytes) -> bytes:
-    """Return a program's name without the ending of its language."""
+    """Return a program's name without a file extension such as `.py` or `.jar`."""
     return next((name[: -len(end)] for end in SUFFIXES if name.endswith(end) and len(name) > len(end)), name)
 
 
@@ -161,6 +161,7 @@ def _started_by_wine(argv: tuple[bytes, ...]) -> Started:
 
 
 def _read(name: bytes, grammar: Grammar, argv: tuple[bytes, ...]) -> Started:
+    """Skip an interpreter's options by its grammar, and return what it runs."""
     at = 1
     size = len(argv)
     while at < size:
@@ -183,7 +184,7 @@ def _read(name: bytes, grammar: Grammar, argv: tuple[bytes, ...]) -> Started:
 
 
 def _option(grammar: Grammar, argv: tuple[bytes, ...], at: int) -> Started | int:
-    """Return what the option at `at` runs, or the index of the next argument."""
+    """Parse the option `argv[at]`. Return what it makes the interpreter run, else the next index to parse."""
     argument = argv[at]
     if argument.startswith(b"--") or not grammar.clustered:
         option, equals, value = argument.partition(b"=")

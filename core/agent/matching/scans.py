@@ -16,8 +16,8 @@ class Scan:
     Attributes:
         due: the pids to read.
         listed: all pids at its beginning.
-        new: those that the previous scan did not list.
-        last: the highest pid whose turn it was.
+        new: the pids that the previous scan did not list.
+        last: the pid at which the round-robin over the older processes has stopped.
     """
 
     due: frozenset[int] = frozenset()

@@ -17,7 +17,9 @@ class Asker:
 def ends_after(
     ends: Mapping[int, datetime], asker: Asker, until: datetime, now: datetime
 ) -> dict[int, datetime]:
-    """Return the end of each user, by uid, after a request. An `until` that has passed cancels.
+    """Return until when each user keeps the host, by uid, after `asker` has run `request --until`.
+
+    An `until` in the past cancels.
 
     A privileged user shortens all ends. Other users change only their own end. Their first request adds no
     end if another user's end is later.

@@ -34,7 +34,9 @@ class CommandReply(NamedTuple):
 
 
 def refusal(caller: ProcessFacts | None, *, is_allowed: bool | None, group: str) -> str:
-    """Return why a process may not request the machine back, or "". An ending process hides its pod.
+    """Return why a process may not request the machine back; empty if it may.
+
+    A process that is ending is refused, because its cgroup may no longer show that it is in a pod.
 
     `is_allowed`: its user is root, a member of the group, or the user of the active local session. It is
     None if logind has not answered.
@@ -52,7 +54,7 @@ def refusal(caller: ProcessFacts | None, *, is_allowed: bool | None, group: str)
 
 
 def answer_to_overruled(author: int, group: str) -> CommandReply:
-    """Return the answer to a user who would shorten the keep of the user with the uid `author`."""
+    """Return the reply to a user who would shorten the keep of the user with the uid `author`."""
     return CommandReply(
         ok=False,
         lines=[
@@ -63,7 +65,7 @@ def answer_to_overruled(author: int, group: str) -> CommandReply:
 
 
 def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
-    """Return the answer to a request without an end."""
+    """Return the reply to a `request` without `--until`."""
     lines = _about_the_loan(loan, zone)
     kept = list(keep_lines(loan, zone))
     if loan.is_settled and loan.is_idle:
@@ -81,7 +83,7 @@ def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
 
 
 def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
-    """Return the answer to `request --until`."""
+    """Return the reply to `request --until`."""
     plain = loan.node is not None and loan.node.is_plain
     kept = list(keep_lines(loan, zone)) or [_NOT_KEPT if plain else _CANNOT_KEEP]
     ok = loan.is_settled and loan.is_kept and loan.waiting_until is None
@@ -91,12 +93,15 @@ def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
 
 
 def has_nothing_to_keep(loan: Loan, *, was_kept: bool) -> bool:
-    """Whether `--until` is void, because the host is in no cluster. The Node of a kept host will return."""
+    """Whether `--until` has no effect, because the host is in no cluster.
+
+    This is False if the host `was_kept` before: its Node will register again.
+    """
     return loan.node is None and loan.is_settled and not was_kept
 
 
 def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> CommandReply:
-    """Return the answer to `request --cancel`."""
+    """Return the reply to `request --cancel`."""
     causes = other_causes(loan)
     if loan.waiting_until is not None:
         return CommandReply(ok=False, lines=[lent_line(loan), *keep_lines(loan, zone), *causes])
@@ -111,6 +116,7 @@ def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> Co
 
 
 def _about_the_loan(loan: Loan, zone: tzinfo | None) -> list[str]:
+    """Return the first lines of a reply: whether the machine is lent, or how far the request is."""
     if loan.problem or loan.runs_kubernetes:
         return [lent_line(loan), *request_state(loan, zone)]
     if loan.node is None or loan.is_idle:

@@ -20,13 +20,13 @@ _KUBELET_START: Final = 600.0
 
 @attrs.frozen(kw_only=True)
 class Match:
-    """A program of the owner, or a request by hand.
+    """A cause to request the host back: a program of the owner, a trigger, or a request by hand.
 
     Attributes:
-        reason: for the Node.
-        executable: for the owner; empty for a request by hand.
-        at: by the host's wall clock.
-        uptime: seconds since the boot, including those of a suspend.
+        reason: the reason to write into the request on the Node.
+        executable: the program's path, which is shown to the owner; empty for a request by hand.
+        at: when it happened, by the host's wall clock.
+        uptime: the same instant in seconds since the boot, including those of a suspend.
         uid: the Node's `loan_id` at the last read before the match; empty without a Node, None without a
             read. Agents of other releases read this name in the waiting file.
     """
@@ -39,7 +39,9 @@ class Match:
 
 
 def was_lent(match: Match, node: NodeState, uptime: float) -> bool:
-    """Whether the present loan had begun at the match. This compares durations, so our clock may be wrong.
+    """Whether the Node's present loan had already begun when the match happened.
+
+    Only durations are compared, so a wrong clock on the host does no harm.
 
     A Node of Cluster API is lent from its creation, and a plain Node from `lent_since`.
     On a closed Node with pods of borrowers, each match counts.

@@ -36,7 +36,9 @@ class _Group(NamedTuple):
 
 
 def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list[str]:
-    """Return the commands that end the pods, and the one that undoes that; none if they are in doubt.
+    """Return the lines that tell the owner which commands end the pods, and how to undo that.
+
+    The result is empty if the right commands are in doubt.
 
     `enabled_service` is the kubelet's unit that starts at a boot, or empty. It counts if no running kubelet
     is in a unit of its own.
@@ -98,6 +100,7 @@ def _groups_of_pods(processes: Sequence[HostProcess]) -> list[_Group]:
 
 
 def _group_of(cgroup: bytes) -> _Group:
+    """Return the control group in a /proc/PID/cgroup: that of v1's memory controller, else that of v2."""
     paths = _paths(cgroup)
     if "memory" in paths:
         return _Group(f"{_MOUNT}/memory", paths["memory"])
@@ -105,6 +108,6 @@ def _group_of(cgroup: bytes) -> _Group:
 
 
 def _paths(cgroup: bytes) -> dict[str, str]:
-    """Return the path in each hierarchy, by its controllers. Those of cgroup v2 are the empty text."""
+    """Return the cgroup paths in a /proc/PID/cgroup by their controllers. The key for cgroup v2 is empty."""
     lines = (line.split(":", 2) for line in cgroup.decode(errors="replace").split("\n"))
     return {fields[1]: fields[2] for fields in lines if fields[2:] and fields[2].startswith("/")}

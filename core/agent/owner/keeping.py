@@ -30,10 +30,11 @@ class Keep:
     """The owner's last `request --until` or `--cancel`.
 
     Attributes:
-        until: by the host's clock at the request; with `node_uid`, by the cluster's.
-        seconds: from the request to its end.
+        until: the end of the keep, by the host's clock at the request. With `node_uid`, by the cluster's
+            clock.
+        seconds: the time from the request to the end of the keep.
         uptime: seconds from the boot to the request; None after a reboot.
-        node_uid: of the Node that has the end; empty while it waits.
+        node_uid: the uid of the Node to which the keep was written; empty until it is written.
         authors: each requesting user's uid, and the seconds from that user's end to `until`. Being relative,
             these ends follow a change of the clock. Each allowed user may change a keep without authors.
     """
@@ -45,12 +46,15 @@ class Keep:
     authors: tuple[tuple[int, float], ...] = ()
 
     def ends(self, node: NodeState | None, now: datetime, uptime: float) -> dict[int, datetime]:
-        """Return the end of each author, by the host's present clock."""
+        """Return until when each user keeps the host, by uid and by the host's present clock."""
         end = later(self.until, -node.skew) if node and self.node_uid else self.waiting(node, now, uptime)
         return {uid: end - timedelta(seconds=before) for uid, before in self.authors} if end else {}
 
     def waiting(self, node: NodeState | None, now: datetime, uptime: float) -> datetime | None:
-        """Return the end that this Node lacks, by the host's present clock. One that has passed cancels."""
+        """Return the end time that still has to be written to this Node; None if there is none.
+
+        The time is by the host's present clock. A time in the past means that the keep is cancelled.
+        """
         latest = now + min(timedelta(seconds=self.seconds), LONGEST_KEEP)
         by_cluster = later(self.until, -node.skew) if node is not None else self.until
         if self.node_uid:
@@ -67,14 +71,20 @@ class Keep:
 
 
 def keep_of(ends: Mapping[int, datetime], now: datetime, uptime: float) -> Keep:
-    """Return the waiting keep for the ends of these users. Without an end, it cancels."""
+    """Return a keep, not yet written to a Node, that lasts until the latest of the users' end times.
+
+    `ends` has these times by uid. If it is empty, the result cancels the keep.
+    """
     until = max(ends.values(), default=CANCELLED)
     authors = tuple((uid, (until - end).total_seconds()) for uid, end in ends.items())
     return Keep(until, max((until - now).total_seconds(), 0), uptime, authors=authors)
 
 
 def keep_on(node: NodeState, before: Keep | None = None, *, written: bool = False) -> Keep | None:
-    """Return the keep that a Node has. Its authors stay if it is the same, or was just `written`."""
+    """Return the keep in a Node's `kept-until` annotation; None without one.
+
+    It takes the authors of `before` if both have the same end, or if `before` was just `written`.
+    """
     if node.kept_until is None:
         return None
     until = later(node.kept_until, node.skew)
@@ -92,9 +102,10 @@ def why_not_until(until: datetime, now: datetime) -> str:
 
 
 def keep_patch(node: NodeState, until: datetime, now: datetime) -> dict[str, Any]:
-    """Return the merge patch for an end by the host's clock. An end that has passed removes the annotation.
+    """Return the merge patch that sets the Node's `kept-until`, or removes it if `until` has passed.
 
-    The server refuses it if the Node has changed: a loan may have begun.
+    `until` is by the host's clock. The server refuses the patch if the Node has changed: a loan may have
+    begun.
     """
     value = format_instant((until + node.skew).replace(microsecond=0)) if until > now else None
     return node_patch(node.uid, {KEPT_UNTIL: value}, node.resource_version)
@@ -103,10 +114,13 @@ def keep_patch(node: NodeState, until: datetime, now: datetime) -> dict[str, Any
 def with_keeping(
     match: Match | None, node: NodeState, waiting: datetime | None, now: datetime, refusals: int
 ) -> Match | None:
-    """Return the match for a request on this Node. `waiting` is an end that the Node does not have yet.
+    """Return the match for which to request this Node back, taking the owner's keep into account.
 
-    A loan during a keep counts as a match: an older controller does not know the annotation.
-    If the end is refused for good, only a hold that lasts prevents an endless series of loans and requests.
+    `waiting` is the end of a keep that the Node does not have yet. A loan during a keep counts as a match,
+    because an older controller does not know the annotation.
+
+    If the Node cannot get the keep, as after repeated `refusals`, the match gets a reason with a lasting
+    hold. Only that prevents an endless series of loans and requests.
     """
     kept = node.is_kept(now) if waiting is None else now < waiting
     if match is None and kept and not node.is_idle:

@@ -1,7 +1,7 @@
 """`spec.reclaim.onLoad` on the host: the owner is there while the owner's control groups are busy.
 
-The load is that of these groups, never the host's less the pods'. A difference would count the kubelet, and
-a borrower's Docker, as the owner.
+The load is measured in these groups, and not as the host's load minus that of the pods. That difference would
+count the kubelet, and a borrower's Docker, as the owner.
 """
 
 from collections.abc import Mapping
@@ -24,7 +24,7 @@ class ProcessorUsage:
     """The recent processor time of the owner's groups, in seconds.
 
     Attributes:
-        counters: of each group at the last reading.
+        counters: the total processor time of each group at the last reading.
         totals: the time of each reading, and what all groups have used from the first reading until then.
             Only the first one may be older than the window.
     """
@@ -48,7 +48,7 @@ class ProcessorUsage:
 
     @property
     def used(self) -> float:
-        """What the groups have used in that time."""
+        """The processor time that the groups have used during `seconds`."""
         return self.totals[-1][1] - self.totals[0][1] if self.totals else 0.0
 
     @property
@@ -57,12 +57,12 @@ class ProcessorUsage:
         return self.used / max(self.seconds, WINDOW)
 
     def sign(self, limit: float) -> Sign | None:
-        """Return why the owner may be there; None if a whole window was quiet."""
+        """Return LOAD if the load exceeds `limit`, UNKNOWN until a whole window is measured, else None."""
         if self.cores > limit:
             return Sign.LOAD
         return Sign.UNKNOWN if self.seconds < WINDOW else None
 
 
 def load_text(cores: float, seconds: float, limit: float) -> str:
-    """Return the present load beside its limit."""
+    """Return a text with the present load and its limit."""
     return f"{cores:.2f} cores over the last {seconds:.0f} s; the limit is {limit:g}"

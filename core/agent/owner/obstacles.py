@@ -28,7 +28,7 @@ REMOTE_DESKTOPS: Final = {
     "Xtightvnc": "TightVNC",
     "x2goagent": "X2Go",
 }
-"""By the kernel's name of their X server. For logind, the login that has started one is only SSH."""
+"""Remote desktops by the process name of their X server. logind sees only the SSH login behind one."""
 AUTOSUSPEND: Final = "autosuspend"
 AUTOSUSPEND_CONFIG: Final = "/etc/autosuspend.conf"
 _SHOWS_LOCK: Final = "systemd-inhibit --list | grep -q '^5-Spot.*block'"
@@ -68,18 +68,19 @@ def idle_times(settings: Mapping[str, str]) -> IdleTimes:
 
 @attrs.frozen(kw_only=True)
 class Desk:
-    """What a host shows.
+    """The facts about a host from which `5spot-agent check` derives its warnings.
 
     Attributes:
-        node: None if it cannot be read.
+        node: the Node of the host; None if it cannot be read.
         on_unlock: whether the agent follows the sessions.
         programs: the kernel's names of the processes.
-        gnome: by the uid of each user and greeter whose GNOME runs; None if its settings cannot be read.
+        gnome: the idle times of each user and greeter whose GNOME runs, by uid; None for one whose settings
+            cannot be read.
         matches: the listed programs that run.
         remote_desktops: the name and the uid of each process of `REMOTE_DESKTOPS` that no entry matches.
         needed: why lid or battery allow no sleep lock now.
         has_alarm_clock: whether the kernel has a clock that ends a suspend.
-        has_timer: whether systemd lacks no timer that the Node asks for.
+        has_timer: False if the Node asks for a wake-up timer, and systemd does not have it.
         autosuspend_ignores_lock: whether autosuspend runs, and its configuration does not name 5-Spot.
         lacks_network_hook: whether the installed agent lacks its script for NetworkManager.
     """
@@ -105,7 +106,10 @@ class Desk:
 
 
 def session_count(sessions: Sequence[Session]) -> str:
-    """Return the numbers of all desktops and of the locked ones. Behind a greeter, a desktop is locked."""
+    """Return a text with the numbers of all desktops and of the locked ones.
+
+    A desktop counts as locked while a greeter has its screen.
+    """
     desktops = [it for it in sessions if it.is_desktop and not it.has_ended]
     locked = sum(sign_at(it, sessions) is None for it in desktops)
     return f"{counted(len(desktops), 'desktop session')}, {locked} locked"
@@ -119,6 +123,7 @@ def obstacles(desk: Desk) -> list[str]:
 
 
 def _of_owner(desk: Desk) -> Iterator[str]:
+    """Yield a warning for a keep, a hold, and each listed program that keeps the host from being lent."""
     if (node := desk.node) is None:
         return
     if node.is_kept(desk.now):
@@ -131,6 +136,7 @@ def _of_owner(desk: Desk) -> Iterator[str]:
 
 
 def _of_sessions(desk: Desk) -> Iterator[str]:
+    """Yield a warning for each session whose screen lock the agent may never see."""
     so = "the host is lent only after a logout" if desk.waits else "an unlock does not give the host back"
     silent = [
         locker
@@ -164,6 +170,7 @@ def _of_sessions(desk: Desk) -> Iterator[str]:
 
 
 def _of_remote_desktops(desk: Desk) -> Iterator[str]:
+    """Yield a warning for each remote desktop that logind does not show."""
     # xrdp starts such a server, too, and does tell logind of the desktop.
     known = {it.uid for it in desk.sessions if it.is_desktop and not it.is_local and not it.has_ended}
     for process, uid in desk.remote_desktops:
@@ -176,6 +183,7 @@ def _of_remote_desktops(desk: Desk) -> Iterator[str]:
 
 
 def _of_sleep(desk: Desk) -> Iterator[str]:
+    """Yield the warnings about suspending and waking the host."""
     if desk.lacks_network_hook:
         yield (
             "NetworkManager ends the network at a suspend before the pods can end; "
@@ -206,7 +214,11 @@ def _of_sleep(desk: Desk) -> Iterator[str]:
 
 
 def _of_idle_suspend(node: NodeState, suspend: int, lock: int | None) -> Iterator[str]:
-    """Yield what an idle suspend does to a host that sets no timer. The absence counts from the `lock`."""
+    """Yield the warnings about GNOME's idle suspend, for a host without a wake-up timer.
+
+    `suspend` and `lock` are the idle seconds after which GNOME does each. The owner's absence counts from the
+    lock.
+    """
     after = f"GNOME suspends this host after {_time(suspend)} without input"
     if not node.closed and node.awake_until is None:
         yield f"{after}, also under its pods; set {KEEP_AWAKE.path}"

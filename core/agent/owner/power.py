@@ -13,7 +13,7 @@ LID_PROPERTIES: Final = (
     "HandleLidSwitchDocked",
     "HandleLidSwitchExternalPower",
 )
-"""Of logind's manager, for `lid_of`."""
+"""The properties of logind's manager that `lid_of` needs."""
 _PLASMA: Final = frozenset({"kde", "plasma", "plasmawayland", "plasmax11"})
 _POWERDEVIL: Final = "powerdevil"
 _LID_DESKTOPS: Final = _PLASMA | {"xfce", "mate", "lxqt", "cinnamon", "cinnamon2d", "cinnamon-wayland"}
@@ -51,7 +51,7 @@ def lid_of(
     """Return the state of a closed lid, by the rules of logind.conf(5).
 
     Args:
-        logind: its properties; None for a missing one.
+        logind: the values of logind's `LID_PROPERTIES`; None for a missing one.
         takers: the programs that have a lock for `handle-lid-switch`.
         desktops: the names of the local desktops.
         has_monitor: whether a second screen is connected. logind does not count one that is dark.
@@ -71,15 +71,20 @@ def lid_of(
 
 
 def lid_after(before: Lid | None, found: Lid, *, on_battery: bool) -> Lid:
-    """Return the lid that counts. On mains, one that was closed in a dock stays there until it is opened.
+    """Return the state of the lid to act on: `found`, unless the lid was closed in a dock `before`.
 
-    A monitor that goes dark may look like a dock that is gone.
+    On mains power, such a lid counts as docked until it is opened. A monitor that goes dark may look like a
+    dock that is gone.
     """
     return Lid.DOCKED if before is Lid.DOCKED and found.wants_sleep and not on_battery else found
 
 
 def is_plasma(session: Session, takers: Collection[str]) -> bool:
-    """Whether a session is a Plasma at the screen. One that was started from a console has no name."""
+    """Whether a session is the active local KDE Plasma desktop.
+
+    A Plasma that was started from a console has no desktop name. It is recognized by its power manager among
+    the `takers`, the programs that handle the lid instead of logind.
+    """
     is_named = _has_name([session.desktop], _PLASMA) or _has_name(takers, {_POWERDEVIL})
     return is_named and session.is_of_person and session.is_local and session.active
 

@@ -36,9 +36,9 @@ class Presence:
     """What an agent has seen of its owner. Times are seconds since the boot, including those of a suspend.
 
     Attributes:
-        signs: at the last check.
-        since: the first of the checks in a row that have found no sign.
-        checked: the last check.
+        signs: the signs of the owner that the last check has found.
+        since: when the current series of checks without a sign of the owner began.
+        checked: the time of the last check.
     """
 
     signs: frozenset[Sign] = frozenset({Sign.UNKNOWN})
@@ -46,12 +46,12 @@ class Presence:
     checked: float = 0.0
 
     def after_check(self, now: float, signs: Collection[Sign]) -> "Presence":
-        """Return the state after another check."""
+        """Return the presence after a check that has found these signs of the owner."""
         begins = self.signs or signs or now - self.checked > _GAP
         return Presence(frozenset(signs), now if begins else self.since, now)
 
     def interrupted(self) -> "Presence":
-        """Return the state in which the count begins again at the next check."""
+        """Return a copy in which the count of the owner's absence starts again at the next check."""
         return Presence(self.signs | {Sign.UNKNOWN}, self.since, self.checked)
 
     def absence(self, now: float) -> float:
@@ -59,7 +59,10 @@ class Presence:
         return 0.0 if self.signs or now - self.checked > _GAP else self.checked - self.since
 
     def answer(self, now: float, node: NodeState | None, at: datetime) -> Heartbeat:
-        """Return the part of a heartbeat for this Node. `at` is `now` by the host's wall clock."""
+        """Return the part of a heartbeat that tells the controller whether the owner is away.
+
+        `now` is the uptime, and `at` is the same instant by the host's wall clock.
+        """
         if node is None or node.away_for is None or node.wanted_until is None:
             return NO_WORDS
         if not node.is_asked(at):
@@ -74,7 +77,7 @@ def needed_absence(away_for: int) -> int:
 
 
 def answer(*, away: bool, lock_unreported: bool = False) -> Heartbeat:
-    """Return the part of a heartbeat that answers the controller's question."""
+    """Return the part of a heartbeat that says that the owner is away, or that no screen lock is reported."""
     return of_feature(
         AWAY_FOR,
         answer=OwnerReport.AWAY if away else OwnerReport.LOCK_UNREPORTED if lock_unreported else None,

@@ -42,7 +42,7 @@ class Session:
         has_locked: whether it has ever reported a lock or an unlock, as far as this agent knows.
         displaced: whether another session has had its seat since it was last active.
         state: `closing` after a logout, while some of its processes remain.
-        active, remote, uid, seat: whether it has the screen of its seat, and whose it is.
+        active, remote, uid, seat: as in logind. A session is active while it has the screen of its seat.
     """
 
     started: int = 0
@@ -60,7 +60,7 @@ class Session:
 
     @property
     def is_of_person(self) -> bool:
-        """Whether a person has logged in, and not a greeter or a service."""
+        """Whether it is a person's login, and not the session of a greeter or a service."""
         return self.role.partition("-")[0] == "user"
 
     @property
@@ -80,7 +80,10 @@ class Session:
 
     @property
     def is_desktop(self) -> bool:
-        """Whether it is a person's desktop, local or remote. One from `startx` shows only by its lock."""
+        """Whether it is a person's desktop, local or remote.
+
+        A desktop that was started with `startx` is recognized only after it has reported a screen lock.
+        """
         return self.is_of_person and (self.is_graphical or (self.is_local and self.has_locked))
 
     @property
@@ -94,7 +97,7 @@ class Session:
         return (self.is_desktop or self.is_console) and not self.locked and not self.has_ended
 
     def after(self, before: "Session | None") -> "Session":
-        """Return the session with what an earlier reading of it has shown."""
+        """Return the session with `has_locked` and `displaced` carried over from an earlier reading."""
         if before is None or before.started != self.started:
             return attrs.evolve(self, has_locked=self.locked)
         has_locked = self.locked or before.has_locked
@@ -102,7 +105,10 @@ class Session:
         return attrs.evolve(self, has_locked=has_locked, displaced=displaced)
 
     def beside(self, sessions: Iterable["Session"]) -> "Session":
-        """Return the session with what the others show of it. A switch to an empty terminal shows nothing."""
+        """Return the session, marked as `displaced` if it is a desktop and another session has its seat.
+
+        A switch to an empty terminal does not displace it.
+        """
         if self.displaced or not (self.is_desktop and _is_behind(self, sessions)):
             return self
         return attrs.evolve(self, displaced=True)
@@ -113,6 +119,7 @@ class Session:
 
 
 def _is_behind(session: Session, sessions: Iterable[Session]) -> bool:
+    """Whether a local session is inactive, and another session is active on its seat."""
     others = (it for it in sessions if it.seat == session.seat)
     return session.is_local and not session.active and any(it.active for it in others)
 
@@ -156,16 +163,19 @@ def request_reason(before: Session | None, after: Session, *, announced: bool) -
 
 
 def has_lost_lock(before: Session | None, after: Session) -> bool:
-    """Whether a session was locked before a restart of logind, and is not after it."""
+    """Whether a session was locked before a restart of logind, and is no longer locked after it."""
     return before is not None and before.started == after.started and before.locked and not after.locked
 
 
 def lock_has_lasted(outage: float) -> bool:
-    """Whether a lock counts as unchanged after so many seconds without logind."""
+    """Whether a screen lock is assumed to be unchanged after logind was down for `outage` seconds."""
     return outage < _SHORT_OUTAGE
 
 
 def is_at_desk(uid: int, sessions: Iterable[Session]) -> bool:
-    """Whether a user has the active session of a local seat. After a logout, it can stay active."""
+    """Whether a user has the active session of a local seat.
+
+    A session whose user has logged out does not count, although logind may still call it active.
+    """
     own = [it for it in sessions if it.uid == uid and it.is_of_person and not it.has_ended]
     return any(it.is_local and it.active for it in own)

@@ -44,7 +44,10 @@ def lock_end(node: NodeState | None) -> datetime | None:
 
 
 def sleep_asked_by(node: NodeState | None, now: datetime, *, owner_there: bool) -> Sleep:
-    """Return what the Node asks for. Before a loan, the lock is only for a host without its owner."""
+    """Return the state of the sleep lock that the Node asks for.
+
+    While a loan is only expected, the host is kept awake only if its owner is not there.
+    """
     if node is None or node.is_kept(now) or (node.requested and not node.is_idle):
         return Sleep.ALLOWED
     if (until := lock_end(node)) is not None:
@@ -62,21 +65,22 @@ def needed_sleep(lid: Lid, *, on_battery: bool) -> Sleep | None:
 def owed_since(
     since: datetime | None, needed: Sleep | None, now: datetime, *, kept_awake: bool
 ) -> datetime | None:
-    """Return since when the agent owes the host a sleep; None if it owes none.
+    """Return since when the agent has to make up for a suspend that it has prevented; else None.
 
-    A desktop does not repeat a suspend that logind has refused. So the agent owes one if the host needs it,
-    and the agent's lock or timer has `kept_awake` the host until now.
+    A desktop does not repeat a suspend that logind has refused. So the agent owes one if the host needs to
+    sleep (`needed`), and the agent's lock or timer has `kept_awake` the host until now. `since` is the
+    previous result.
     """
     return None if needed is None else since or (now if kept_awake else None)
 
 
 def is_due(since: datetime | None, lid: Lid, now: datetime) -> bool:
-    """Whether it is time to settle an owed sleep."""
+    """Whether to make up for a prevented suspend now: at once for a closed lid, else after a short delay."""
     return since is not None and (lid.wants_sleep or now - since >= _UNPLUGGED)
 
 
 def has_to_suspend(lid: Lid, sessions: Collection[Session]) -> bool:
-    """Whether an owed sleep needs the agent's own call.
+    """Whether the agent itself has to suspend the host, to make up for a prevented suspend.
 
     It does not if logind handles the lid, if a person uses the host, or if there is no desktop or greeter
     that would have asked for a suspend.

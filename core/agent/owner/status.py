@@ -50,9 +50,9 @@ class Loan:
     """What an agent knows about the loan of its host.
 
     Attributes:
-        name: of the Node.
-        at: the present, by the host's clock.
-        node: as it was last read; None if there was none.
+        name: the name of the Node.
+        at: the current time, by the host's clock.
+        node: the Node at its last read; None if there was none.
         problem: why `node` may be wrong now; empty if it was just read.
         match: the cause of the request, else the last match.
         undelivered: whether a match has yet to reach the Node.
@@ -65,7 +65,8 @@ class Loan:
         signs, away: why the owner counts as there, and for how many seconds the owner has been away.
         sleep: the state of the sleep lock.
         alarm: when the timer of `wakeUp` ends a sleep; None without a timer.
-        expects_loan: whether that is for an announced loan. Otherwise the host only reads its Node then.
+        expects_loan: whether `alarm` is for an announced loan. Otherwise the host wakes only to read its
+            Node.
         alarm_problem: why there is no timer.
     """
 
@@ -116,7 +117,10 @@ class Loan:
 
     @property
     def hold(self) -> RequestCause | None:
-        """The cause of the hold, also of one that is yet to begin. That of a keep is no cause of its own."""
+        """The cause of the current hold, or of the one that the Node's request will begin; else None.
+
+        A hold that a keep has caused gives None, too: the keep is reported by itself.
+        """
         if (node := self.node) is None:
             return None
         cause = cause_in(node.reason) if node.requested and node.lent_since else node.hold
@@ -155,7 +159,10 @@ class Loan:
 
     @property
     def is_unanswered_too_long(self) -> bool:
-        """Whether a request has waited for a minute. A controller may also have stopped after its cordon."""
+        """Whether a request has waited for a minute or more, on the Node or on its way there.
+
+        A cordon makes no difference: a controller may have stopped after setting it.
+        """
         if self.is_requested:
             since = self.overdue_since
             return since is not None and self.at - since >= _GIVE_UP
@@ -176,7 +183,7 @@ def status_lines(
     """Yield the lines of `5spot-agent status`. Times are in `zone`, by default that of the host.
 
     `why_blind` says why the agent may miss a program, and `failures` why it would not notice a trigger.
-    `source` has given the list. `details` has the present values of the triggers.
+    `source` says where the program list comes from. `details` has the present values of the triggers.
     """
     yield lent_line(loan)
     yield from _causes(loan, config, hangs=hangs, failures=failures, source=source)
@@ -211,7 +218,7 @@ def status_lines(
 
 
 def limits_of_request(loan: Loan) -> list[str]:
-    """Return a line about the work that no request stops; none if the agent knows of no such work."""
+    """Return a line that warns of pods which a request does not stop; no line if there are none."""
     if loan.node is None or loan.problem:
         return []
     if loan.is_unmanaged:
@@ -229,7 +236,7 @@ def _sleep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
 
 
 def lent_line(loan: Loan) -> str:
-    """Return whether the machine is lent."""
+    """Return the sentence that tells the owner whether the machine is lent."""
     if loan.runs_kubernetes:
         why = one_line(loan.problem or loan.absence)
         return f"This machine is probably lent: Kubernetes runs on it. The agent cannot check it now: {why}."
@@ -252,7 +259,7 @@ def lent_line(loan: Loan) -> str:
 
 
 def keep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
-    """Yield the state of `request --until`; nothing without one."""
+    """Yield the line about the owner's `request --until`; nothing if there is none."""
     until = loan.waiting_until
     if until is not None and not (loan.was_delivered and loan.node is None):
         wish = f"to keep it until {_shown(until, zone)}" if until > loan.at else "to keep it no longer"
@@ -262,7 +269,7 @@ def keep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
 
 
 def request_state(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
-    """Yield how far a request to give the machine back is."""
+    """Yield the lines about the progress of a request to give the machine back."""
     if loan.node is not None and loan.is_requested:
         asked = f"The request to give it back ({one_line(loan.node.reason, 100) or 'no reason'})"
         since = f" It was made on {_shown(at, zone)}." if (at := loan.overdue_since) else ""
@@ -287,7 +294,7 @@ def request_state(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
 
 
 def other_causes(loan: Loan) -> list[str]:
-    """Return a line for each cause beside a keep for which the owner has the host: a hold, and presence."""
+    """Return the lines on why the host is not lent, apart from a keep: a hold, and the owner's presence."""
     if (node := loan.node) is None or loan.problem or not (node.closed or (node.requested and node.is_plain)):
         return []
     if loan.is_unmanaged:
@@ -315,6 +322,7 @@ def _hold_line(loan: Loan) -> str:
 
 
 def _why_lent(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterator[str]:
+    """Yield the lines on who has begun the loan and when, and on the sleep lock."""
     age = node.lent_for if node.lent_since else node.age
     since = f" on {_shown(loan.at - timedelta(seconds=age), zone)}" if age and age > 0 else ""
     # A plain Node is also open after a new registration, or after the loss of its taint.
@@ -329,6 +337,7 @@ def _why_lent(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterator[str]
 def _causes(
     loan: Loan, config: AgentConfig, *, hangs: bool, failures: Mapping[Trigger, str], source: str
 ) -> Iterator[str]:
+    """Yield the lines on which programs and triggers give the machine back."""
     in_doubt = loan.runs_kubernetes or loan.is_unmanaged
     if hangs:
         yield f"The agent hangs, so no program gives it back now. Use `sudo {AGENT_PROGRAM} request`."
@@ -349,7 +358,10 @@ def _causes(
 
 
 def _shown(at: datetime, zone: tzinfo | None) -> str:
-    """Return the minute. An instant that comes from another clock may be a second early."""
+    """Format a time for the owner, to the minute.
+
+    Two seconds are added first, because an instant that comes from another clock may be a second early.
+    """
     try:
         return f"{(at + timedelta(seconds=2)).astimezone(zone):%A %Y-%m-%d at %H:%M}"
     except (OverflowError, ValueError):

@@ -8,17 +8,17 @@ from fivespot.core.instant import later
 from fivespot.core.protocol.node_metadata import LEASE
 
 _MARGIN: Final = timedelta(minutes=2)
-"""For the network, and for the Node to become Ready."""
+"""How much earlier the host wakes, so that the network is up and the Node is Ready in time."""
 _LOAN_TIMEOUT: Final = timedelta(minutes=10)
-"""After `wake-at`, the host waits so long for a word of the controller."""
+"""How long after `wake-at` the host waits for the controller to act."""
 _RESUME: Final = timedelta(minutes=1)
-"""From the alarm to the agent's first check."""
+"""The longest time from an alarm to the agent's first check after it."""
 _RECHECK: Final = timedelta(seconds=30)
-"""After `recheck-at`, for the network to come back and the Node to be read. logind waits as long."""
+"""The time after `recheck-at` for the network to return and the Node to be read. logind waits as long."""
 _SECOND_CHANCE: Final = timedelta(minutes=15)
-"""From a suspend during a window to the one wake for the rest of that window."""
+"""A host that is suspended during a window is woken after this time, but only once in that window."""
 _LONGEST_SLEEP: Final = timedelta(hours=12)
-"""For a host whose Node names no time in the future."""
+"""A host whose Node names no time in the future is woken after this time."""
 _ABANDONED_AFTER: Final = timedelta(days=7)
 """If each time on the Node is older, no controller runs, and the host sleeps on."""
 
@@ -27,8 +27,8 @@ class SuspendAlarm(NamedTuple):
     """The alarm that a suspend has added to those of the Node.
 
     Attributes:
-        at: None if it has added none.
-        window_end: of the last window in which the host has had its second chance.
+        at: when the added alarm wakes the host; None if the suspend has added none.
+        window_end: the end of the last window in which the host was woken again after a suspend.
     """
 
     at: datetime | None = None
@@ -55,9 +55,10 @@ def next_alarm(node: NodeState | None, now: datetime, added: datetime | None = N
 def alarm_at_suspend(
     node: NodeState | None, now: datetime, before: SuspendAlarm, *, on_battery: bool
 ) -> SuspendAlarm:
-    """Return the alarm for a host that is about to sleep.
+    """Return the extra wake-up alarm for a host that is about to sleep.
 
-    A wanted host on mains gets a second chance once in each window. A host that would have no timer gets one.
+    A host that the cluster wants, and that is on mains power, is woken again soon, but only once in each
+    window. A host that would have no timer at all is woken after `_LONGEST_SLEEP`.
     """
     if node is None or not node.wants_timer or _is_abandoned(node, now):
         return SuspendAlarm(None, before.window_end)
@@ -82,18 +83,21 @@ def awaits_loan(node: NodeState | None, now: datetime) -> bool:
 
 
 def awaits_next_start(node: NodeState | None, now: datetime) -> bool:
-    """Whether the timer has just asked for a read of the Node, and its new times have not arrived."""
+    """Whether `recheck-at` has just passed, and the agent has not yet read new times from the Node."""
     at = None if node is None else node.recheck_at
     return at is not None and at <= now < later(at, _RECHECK)
 
 
 def was_woken(node: NodeState | None, checked: datetime, now: datetime, added: datetime | None) -> bool:
-    """Whether it was the timer that has ended a sleep since the last check."""
+    """Whether the wake-up timer has ended a suspend between the last check, at `checked`, and now."""
     return any(checked < it <= now < later(it, _RESUME) for it in _timer_alarms(node, added))
 
 
 def _timer_alarms(node: NodeState | None, added: datetime | None) -> list[datetime]:
-    """Return the alarms that get a timer. A kept host is not woken. It asks for its next loan afterwards."""
+    """Return the times at which the timer has to wake the host, except those during a keep.
+
+    If the keep covers a time of the Node, the host wakes at the keep's end, to learn of its next loan.
+    """
     if node is None:
         return []
     alarms = [it for it in (*loan_alarms(node), node.recheck_at, added) if it is not None]
@@ -104,5 +108,6 @@ def _timer_alarms(node: NodeState | None, added: datetime | None) -> list[dateti
 
 
 def _is_abandoned(node: NodeState, now: datetime) -> bool:
+    """Whether all times on the Node are so old that no controller seems to run."""
     instants = (node.wake_at, node.recheck_at, node.awake_until)
     return all(later(it, _ABANDONED_AFTER) < now for it in instants if it is not None)

@@ -57,32 +57,39 @@ class Room:
 
     @property
     def reserve(self) -> int:
-        """What stays free, so that the owner's programs can grow until a pod has ended."""
+        """The bytes to keep free, so that the owner's programs can grow until a pod has ended."""
         return min(max(self.size // 10, 256 * MIB), 4096 * MIB)
 
     @property
     def margin(self) -> int:
-        """The distance between two steps: a pod is named, it is limited, and all pods reach their limit."""
+        """The bytes between two stages of a shortage.
+
+        The stages: a pod is reported to the controller, that pod gets a limit, all pods reach their limit.
+        """
         return self.reserve // 3
 
     @property
     def floor(self) -> int:
-        """What the borrowers may keep in any case. To end them would not help the owner."""
+        """The bytes that the borrowers' pods may always keep. To free so few would not help the owner."""
         return self.reserve // 4
 
     @property
     def available(self) -> int:
-        """What programs can get at once, without swap."""
+        """The bytes that programs can get at once, without swap."""
         return self.size - self.usage.held - self.slow_cache
 
     def spare(self, pods: MemoryUsage) -> int:
-        """Return what is available, less the reserve and what the others have in swap; maybe negative."""
+        """Return the bytes by which the pods may still grow; negative if they have to shrink.
+
+        That is the available memory, less the reserve and what processes outside the pods have in swap.
+        """
         return self.size - self.usage.held - self._to_swap_in(pods) - self.reserve
 
     def _to_swap_in(self, pods: MemoryUsage) -> int:
-        """Return what the others' swapped pages would take, less the share of the pool that they would free.
+        """Return the bytes that processes outside the pods would need to get their pages back from swap.
 
-        zram does not tell whose pages it has. So those of the pods count as in the pool, and not on a disk.
+        Their share of the compressed pool of zswap or zram is subtracted, because they would free it. zram
+        does not tell whose pages it has. So those of the pods count as in the pool, and not on a disk.
         """
         usage = self.usage
         of_pods = usage.pool * min(pods.swapped, usage.in_pool) // max(usage.in_pool, 1)
@@ -91,25 +98,25 @@ class Room:
 
 @attrs.frozen
 class RecentUse:
-    """What the kubelet may take for the present use of all pods, also after one of them has ended."""
+    """The memory use of all pods in the last seconds. The kubelet may still act on any of these values."""
 
     readings: tuple[tuple[float, int], ...] = ()
     """Seconds of a monotonic clock, and sizes. The oldest is the largest."""
 
     @property
     def peak(self) -> int:
-        """The largest size."""
+        """The highest recent use."""
         return self.readings[0][1] if self.readings else 0
 
     def after(self, pods: MemoryUsage, now: float) -> "RecentUse":
-        """Return this with a new reading."""
+        """Return a copy with a new reading, and without the readings that are too old or not larger."""
         used = pods.held + pods.active
         larger = ((at, size) for at, size in self.readings if size > used and now - at < _KUBELET_LAG)
         return RecentUse((*larger, (now, used)))
 
 
 def pods_limit(room: Room, pods: MemoryUsage, current: int | None, peak: int = 0) -> int:
-    """Return the limit for the group of all pods. After a small change, this is still the current limit.
+    """Return the memory limit for the control group of all pods; `current` if it would change only a little.
 
     It only stops pods that grow faster than they are read. At this limit, the kernel would end the pods of
     DaemonSets first, so it is always above the present use, and above the `peak` of `RecentUse`.
@@ -121,7 +128,10 @@ def pods_limit(room: Room, pods: MemoryUsage, current: int | None, peak: int = 0
 
 
 def pause(room: Room, pods: MemoryUsage) -> float:
-    """Return the seconds in which the memory cannot run out; infinite if the pods have nothing to give."""
+    """Return the seconds until the next reading is needed, because the memory cannot run out before.
+
+    The result is infinite if the pods have no memory to give up.
+    """
     spare = max(room.spare(pods), 0)
     if pods.held + spare <= room.floor:
         return float("inf")
@@ -131,7 +141,8 @@ def pause(room: Room, pods: MemoryUsage) -> float:
 def bans_swap(room: Room, pods: MemoryUsage) -> bool:
     """Whether to keep the owner's programs out of swap. The kernel would rather swap them than drop cache.
 
-    The ban ends before the memory does, and if nobody watches it closely: swap must save a program then.
+    The ban ends before the memory runs out, and while the memory is not polled closely (`pause` is infinite):
+    then only swap can save a program.
     """
     return room.available > room.reserve // 2 and pause(room, pods) < float("inf")
 
@@ -152,15 +163,20 @@ def swap_changes(current: Values, originals: Values, wanted: Values) -> Changes:
 
 
 def ban_samples(bans: Iterable[Setting]) -> list[Setting]:
-    """Return one ban among the groups of each parent. A reload of systemd lifts those of all siblings.
+    """Return one swap ban per parent group. Reading these shows whether systemd has lifted any ban.
 
-    One for the host would not do: each user has a service manager, with reloads of its own.
+    A reload of systemd lifts the bans of all siblings. One sample for the whole host would not do: each user
+    has a service manager, with reloads of its own.
     """
     return list({ban.group.rpartition("/")[0]: ban for ban in bans}.values())
 
 
 def _lowered(current: Values, originals: Values, wanted: Values, is_ours: Callable[[int], bool]) -> Changes:
-    """A value that another program has written is the new original. No value is set above the original."""
+    """Return the changes that lower settings to their `wanted` values, and restore the other settings.
+
+    A value that fails `is_ours` was written by another program, and becomes the new original. No value is set
+    above its original.
+    """
     writes: dict[Setting, int | None] = {}
     kept: dict[Setting, int | None] = {}
     for setting, value in current.items():
@@ -177,12 +193,12 @@ def _lowered(current: Values, originals: Values, wanted: Values, is_ours: Callab
 
 
 def limit_below(size: int) -> int:
-    """Return our highest limit that is not above this, or our lowest."""
+    """Round a size down to a memory limit that `_is_marked` as ours, but not below the lowest such limit."""
     return max(size - (size - _MARK) % _GRID, _MARK)
 
 
 def limit_above(used: int) -> int:
-    """Return our lowest limit that cgroup v1 accepts from a group that uses this much."""
+    """Round the usage of a group up to a limit that `_is_marked` as ours. cgroup v1 refuses a lower one."""
     return used + (_MARK - used) % MIB
 
 
@@ -209,7 +225,10 @@ def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Roo
 
 
 def zram_swaps(swaps: str) -> list[str]:
-    """Return the names of the zram devices in /proc/swaps. Any other one has files, which stay in memory."""
+    """Return the names of the zram devices in /proc/swaps.
+
+    Any other zram device holds files, which stay in memory.
+    """
     return _ZRAM.findall(swaps)
 
 
@@ -232,4 +251,5 @@ def number(text: str, label: str, column: int = 0) -> int:
 
 
 def _is_marked(limit: int) -> bool:
+    """Whether this program has set the limit: only its limits are `_MARK` above a whole MiB."""
     return limit % MIB == _MARK

@@ -10,7 +10,7 @@ import attrs
 from fivespot.core.names import MIRROR_POD
 
 OWN_PODS_NAME: Final = "own-pods.json"
-"""Of the file, which is beside the agent's socket."""
+"""The name of the file with the own pods. It is beside the agent's socket."""
 _QOS_GROUP: Final = re.compile(r"(.*-)?(burstable|besteffort)(\.slice)?")
 _FIRST_WAIT: Final = 2.0
 _LAST_WAIT: Final = 300.0
@@ -20,7 +20,10 @@ _RETRY: Final = 30.0
 
 @attrs.frozen
 class OwnPods:
-    """What `owner-first` knows of the Node. Without an agent, it takes every pod for a borrower's."""
+    """The uids of the Node's own pods, and whether the Node is closed, as the agent tells `owner-first`.
+
+    Without an agent, `owner-first` takes every pod for a borrower's.
+    """
 
     uids: frozenset[str] = frozenset()
     closed: bool = False
@@ -38,17 +41,20 @@ class ListSchedule:
     wait: float = _FIRST_WAIT
 
     def after_list(self, now: float, *, succeeded: bool) -> "ListSchedule":
-        """Return the schedule after a list."""
+        """Return the schedule after a request to list the pods. The wait doubles each time, up to a limit."""
         wait = self.wait if succeeded else min(self.wait, _RETRY)
         return ListSchedule(now + wait, min(2 * wait, _LAST_WAIT))
 
     def after_shortage(self, now: float) -> "ListSchedule":
-        """Return the schedule after new words of `owner-first`. They may name the new pod of a DaemonSet."""
+        """Return a schedule that lists the pods soon, because `owner-first` reports a changed shortage.
+
+        That report may name a DaemonSet's pod that has started since the last list.
+        """
         return ListSchedule(min(self.due_at, now + _FIRST_WAIT), self.wait)
 
 
 def own_pods_in(text: str) -> OwnPods:
-    """Return what a file says; nothing if it is missing or broken."""
+    """Parse the text of the file of own pods. Return an empty `OwnPods` if the text is empty or invalid."""
     try:
         found = json.loads(text)
         return OwnPods(frozenset(found["uids"]), found["closed"] is True)
@@ -71,7 +77,7 @@ def own_uids(pod_list: Mapping[str, Any]) -> frozenset[str]:
 
 
 def has_pod_groups(name: str) -> bool:
-    """Whether a control group in that of all pods is for a class of pods. Each other one is for one pod."""
+    """Whether a control group below `kubepods` is that of a QoS class. Any other one is that of a pod."""
     return _QOS_GROUP.fullmatch(name) is not None
 
 

@@ -46,7 +46,10 @@ def scheduler_warnings(state: str, name: str) -> Iterator[str]:
 
 
 def _thresholds(arguments: Sequence[str]) -> Mapping[str, float]:
-    """Return the last value of each option. Of `TERM,KILL`, earlyoom acts at the higher one."""
+    """Return the values of earlyoom's options -m, -M, -s and -S, by letter. The last use of each counts.
+
+    Of a pair `TERM,KILL`, earlyoom acts at the higher value.
+    """
     found = {}
     for word, following in zip(arguments, [*arguments[1:], ""], strict=False):
         if (option := _OPTION.fullmatch(word)) and (values := _NUMBER.findall(option[2] or following)):
@@ -55,7 +58,7 @@ def _thresholds(arguments: Sequence[str]) -> Mapping[str, float]:
 
 
 def _minimum(total: int, percent: float | None, kib: float | None) -> int:
-    """Return the bytes that a pair of options means. If both are given, the lower one counts."""
+    """Return an earlyoom threshold in bytes, from its options in percent and in KiB. The lower one counts."""
     if percent is None:
         return total * _DEFAULT_PERCENT // 100 if kib is None else int(kib * 1024)
     return int(min(total * percent / 100, total if kib is None else kib * 1024))

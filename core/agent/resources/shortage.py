@@ -1,7 +1,7 @@
 """Which pods give way when the owner needs the memory (ADR/0056).
 
-Near the reserve, a borrower's pod is named, and the controller ends it. In the reserve, it gets a limit at
-which the kernel ends it. Sizes are in bytes, and times in seconds of a monotonic clock.
+Near the reserve, a borrower's pod is named in the heartbeat, and the controller ends it. In the reserve, it
+gets a limit at which the kernel ends it. Sizes are in bytes, and times in seconds of a monotonic clock.
 """
 
 from collections.abc import Collection, Mapping
@@ -12,14 +12,14 @@ import attrs
 from fivespot.core.agent.resources.memory import MemoryUsage, Room, limit_below
 
 _LASTS: Final = 300.0
-"""For how long a limited pod stays named, and its successor is kept away, as by the kubelet's pressure."""
+"""Seconds for which a limited pod is reported, and its successor kept away, as by the kubelet's pressure."""
 _CALM: Final = 30.0
-"""For how long a shortage, and the name of a pod that may live on, outlast the need. It may come back."""
+"""Seconds for which a shortage, and a pod without a limit, are reported after the need: it may return."""
 
 
 @attrs.frozen
 class Shortage:
-    """What is remembered between two readings."""
+    """The state of a memory shortage, which is kept from one reading to the next."""
 
     named: Mapping[str, float] = attrs.field(factory=dict)
     """The uids of the pods that have to end, and until when they are reported."""
@@ -30,7 +30,7 @@ class Shortage:
 
 
 def is_tight(room: Room, pods: MemoryUsage, before: Shortage) -> bool:
-    """Whether the size of each pod matters. If not, `give_way` needs none."""
+    """Whether memory is so short that `give_way` needs the size of each pod."""
     return room.spare(pods) - room.margin < max(before.needed, room.floor)
 
 
@@ -42,15 +42,15 @@ def give_way(
     before: Shortage,
     now: float,
 ) -> tuple[dict[str, int], Shortage]:
-    """Return the limits for single pods by their uids, and the new shortage.
+    """Choose the pods that have to free memory. Return their limits by uid, and the new shortage.
 
     Args:
-        room: the one with the least to spare.
+        room: the memory of the host, or of a limited group above the pods: whichever has the least to spare.
         pods: the usage of all pods together.
         sizes: what each pod holds, by its uid.
         own: the uids of the Node's own pods. They give way last, and together keep as much as the reserve.
-        before: the last shortage.
-        now: the time.
+        before: the shortage that the last call has returned.
+        now: seconds of a monotonic clock.
     """
     spare = room.spare(pods)
     borrowed = {uid: size for uid, size in sizes.items() if uid not in own}
@@ -79,9 +79,10 @@ def give_way(
 
 
 def _cuts(sizes: Mapping[str, int], missing: int, keep: int, first: Collection[str]) -> dict[str, int]:
-    """Return the fewest pods whose end frees what is missing, and what each could keep.
+    """Choose the fewest pods whose end frees `missing` bytes. Return the bytes that each could keep, by uid.
 
-    A pod that is ending has shrunk. It still comes `first`, or another one would end for the same memory.
+    All pods together may keep `keep` bytes. The pods in `first` are chosen first: a pod that is ending has
+    shrunk, and otherwise a second pod would be ended for the same memory.
     """
     cuts = {}
     missing = min(missing, sum(sizes.values()) - keep)

@@ -21,11 +21,11 @@ _ASSIGNMENT: Final = re.compile(r"\s*-?([\w./]+)\s*=\s*(-?[0-9]{1,9})\s*")
 
 
 def configured(kernel_config: str, command_line: str, files: Iterable[str]) -> Values:
-    """Return the values that the host has after a boot.
+    """Return the values that the sysctls in `OF_KUBELET` have after a boot, before a kubelet sets them.
 
     Args:
         kernel_config: the options with which the kernel was built; empty if they are not known.
-        command_line: the kernel's.
+        command_line: the kernel's command line, from /proc/cmdline.
         files: the texts of sysctl.d(5), in the order in which they apply.
     """
     words = ["sysctl.kernel.panic_on_oops=1" if w == "oops=panic" else w for w in command_line.split()]
@@ -39,7 +39,10 @@ def configured(kernel_config: str, command_line: str, files: Iterable[str]) -> V
 
 
 def sysctl_changes(current: Values, originals: Values, *, lent: bool) -> Changes:
-    """Return the changes that restore the originals after the lending. A value of another program stays."""
+    """Return the changes that restore the original sysctls; no writes while the host is `lent`.
+
+    A sysctl that no longer has the kubelet's value was set by another program, and is left alone.
+    """
     left = {
         setting: value
         for setting, value in originals.items()

@@ -22,10 +22,10 @@ PODS_GROUPS: Final = ("kubepods", "kubepods.slice")
 OWNER_GROUP: Final = "user.slice"
 
 CPU_FILES: Final = ("cpu.weight", "cpu.shares")
-"""Of cgroup v2 and v1."""
+"""The files with the processor weight, in cgroup v2 and v1."""
 IDLE: Final = "cpu.idle"
 PROPERTIES: Final = ("CPUWeight", "IOWeight")
-"""Of a slice. systemd rewrites its files from these, at each reload and each update by the kubelet."""
+"""A slice's weights in systemd, which rewrites the files from these at each reload and kubelet update."""
 
 WANTED: Final[Mapping[Party, Mapping[str, int]]] = {
     # cgroup v1's values are as systemd computes them from the properties. Others would be overwritten.
@@ -67,7 +67,8 @@ class Changes:
 def changes(current: Values, originals: Values, parties: frozenset[Party]) -> Changes:
     """Return the changes that set the weights of `parties`, and restore those of the others.
 
-    If another program has changed a weight, restore its value. A weight that favours the owner more stays.
+    If another program has changed a weight, its value is the one to restore later. A weight that favours the
+    owner more than ours is left alone.
     """
     writes: dict[Setting, int | None] = {}
     kept: dict[Setting, int | None] = {}

@@ -21,12 +21,15 @@ _LOAN_FOLLOWS: Final = 5.0
 
 
 def on_shortage_read(state: AgentState, event: ShortageRead, _clocks: Clocks) -> StepResult:
-    """Take the words of `owner-first`."""
+    """Store the memory shortage that `owner-first` reports, for the next heartbeat."""
     return StepResult(evolve(state, heartbeats=evolve(state.heartbeats, shortage=event.words)))
 
 
 def on_scan_finished(state: AgentState, _event: ScanFinished, _clocks: Clocks) -> StepResult:
-    """Let the next heartbeat be news. A new loan waits for one, although it may equal the last."""
+    """Forget the last attempted heartbeat, so that a due one is written without waiting (`has_news`).
+
+    A new loan waits for a heartbeat, even if that equals the last one.
+    """
     return StepResult(evolve(state, heartbeats=evolve(state.heartbeats, tried=None)))
 
 
@@ -44,13 +47,16 @@ def due_write(state: AgentState, clocks: Clocks) -> WriteHeartbeat | None:
 
 
 def has_news(state: AgentState, clocks: Clocks) -> bool:
-    """Whether a heartbeat should not wait for the next regular sync. One that was just refused does wait."""
+    """Whether a heartbeat is due that should not wait for the next regular sync.
+
+    A heartbeat that equals the last attempt does wait, because it may just have been refused.
+    """
     write = due_write(state, clocks)
     return write is not None and write.heartbeat != state.heartbeats.tried
 
 
 def record_write(state: AgentState, write: WriteHeartbeat, clocks: Clocks) -> AgentState:
-    """Return the state after a successful write."""
+    """Return the state after a heartbeat was written: when to renew it, and whether a loan is expected."""
     was_away = write.node.heartbeat is not None and write.node.heartbeat.is_away
     begins_loan = write.node.closed and write.heartbeat.is_away and not was_away
     heartbeats = evolve(
@@ -62,7 +68,7 @@ def record_write(state: AgentState, write: WriteHeartbeat, clocks: Clocks) -> Ag
 
 
 def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
-    """Whether the Node wants heartbeats, and has everything that the owner has asked for."""
+    """Whether the Node wants heartbeats, and no request or keep of the owner has to be written first."""
     if state.settings.once or state.known.error or not node.labelled:
         return False
     if undelivered_end(state, clocks) is not None:
@@ -74,14 +80,20 @@ def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
 
 
 def _stop_notice(state: AgentState, node: NodeState) -> Heartbeat | None:
-    """Return the heartbeat of a lent host that is about to stop. It lets no pod in, so it needs no scan."""
+    """Return the heartbeat that says that a lent host is about to suspend or shut down; else None.
+
+    It lets no pod onto the Node, so it needs no scan.
+    """
     if node.closed or not state.is_stopping:
         return None
     return evolve(node.heartbeat or _NO_SCAN, answer=None, host_stops=True)
 
 
 def _heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat | None:
-    """Return None while a part is unknown. Without it, the heartbeat would look like an older agent's."""
+    """Return the full heartbeat; None while the scan, a trigger or the sleep lock has no result yet.
+
+    With a part missing, the heartbeat would look like that of an older agent.
+    """
     heartbeat = scan_result(state, clocks)
     if heartbeat is None or sleep_lock.is_pending(state):
         return None
@@ -96,11 +108,15 @@ def _heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat 
 
 
 def _withdrawal(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat | None:
-    """Return the Node's heartbeat without an "away" that no longer holds. That needs no scan."""
+    """Return the Node's heartbeat without its "owner is away", if that is no longer true; else None.
+
+    This correction needs no scan.
+    """
     if node.heartbeat is None or not node.heartbeat.is_away or _answer(state, node, clocks).is_away:
         return None
     return evolve(node.heartbeat, answer=None)
 
 
 def _answer(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat:
+    """Return the part of a heartbeat that says whether the owner is away."""
     return presence_now(state, clocks).answer(clocks.uptime, node, clocks.now)

@@ -22,7 +22,10 @@ _STOP_TIMEOUT: Final = 120.0
 
 
 def on_stop_announced(state: AgentState, event: StopAnnounced, clocks: Clocks) -> StepResult:
-    """Begin the stop. A loan must not begin meanwhile, so the absence ends."""
+    """Record that the host is about to suspend or shut down, and choose the wake-up alarm for a suspend.
+
+    No loan may begin meanwhile, so the owner no longer counts as away.
+    """
     if state.is_stopping:
         return StepResult(state)
     alarm = SuspendAlarm(None, state.stop.alarm.window_end)
@@ -36,17 +39,26 @@ def on_stop_announced(state: AgentState, event: StopAnnounced, clocks: Clocks) -
 
 
 def on_stop_ended(state: AgentState, _event: StopEnded, _clocks: Clocks) -> StepResult:
-    """End the stop. logind has refused each new lock until now."""
+    """Record that the host has woken, or that the suspend or shutdown was cancelled.
+
+    The delay lock may be retried at once: logind has refused each new lock until now.
+    """
     return StepResult(evolve(state, stop=evolve(state.stop, announced_at=None, retry_at=0.0)))
 
 
 def on_signals_lost(state: AgentState, _event: StopSignalsLost, clocks: Clocks) -> StepResult:
-    """Give up the lock for a while. Without the signals, it would only make the owner wait."""
+    """Give up the delay lock for a while, because the connection for logind's signals is lost.
+
+    Without the signals, the lock would only make the owner wait.
+    """
     return StepResult(evolve(state, stop=evolve(state.stop, retry_at=clocks.uptime + _RETRY)))
 
 
 def on_lock_answered(state: AgentState, event: DelayLockAnswered, clocks: Clocks) -> StepResult:
-    """Record the answer. A refusal is no fault of the agent: a server may have no logind."""
+    """Record the result of `SetDelayLock`. After a refusal, log a warning and retry later.
+
+    A refusal is no fault of the agent: a server may have no logind.
+    """
     stop = evolve(state.stop, in_flight=False, problem=event.problem)
     if not event.problem:
         return StepResult(evolve(state, stop=stop))
@@ -56,7 +68,11 @@ def on_lock_answered(state: AgentState, event: DelayLockAnswered, clocks: Clocks
 
 
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
-    """Hold the lock while a stop would need the agent. After the signal, end it as soon as possible."""
+    """Hold the delay lock while a suspend or a shutdown would have to wait for the agent.
+
+    Once logind has announced one, release the lock as soon as the pods have ended and the wake-up timer is
+    set, or when `stop_delay` is over.
+    """
     stop = state.stop
     if stop.in_flight or state.settings.once:
         return StepResult(state)
@@ -78,12 +94,15 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 
 
 def delays_stop(state: AgentState) -> bool:
-    """Whether logind waits for the agent now."""
+    """Whether logind is delaying a suspend or a shutdown for the agent now."""
     return state.is_stopping and state.stop.has_lock
 
 
 def _needs_lock(state: AgentState) -> bool:
-    """Whether a stop would need the agent. An owner whose request cannot be delivered waits for no pod."""
+    """Whether a suspend or a shutdown has to wait for the agent: to end pods, or to set the timer.
+
+    An owner whose request cannot be delivered does not have to wait for pods.
+    """
     is_cut_off = bool(state.requests.waiting and state.known.error)
     return (_is_lent(state) and not is_cut_off) or (state.node is not None and state.node.wants_timer)
 

@@ -14,7 +14,7 @@ from fivespot.core.instant import format_instant
 
 
 def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -> StepResult:
-    """Take a user's new end, as far as it shortens no other user's, and log it."""
+    """Apply and log a user's `request --until` or `--cancel`. Only a privileged user shortens another's."""
     keep = state.keeping.keep
     uid = event.asker.uid
     before = keep.ends(state.node, clocks.now, clocks.uptime) if keep is not None else {}
@@ -34,7 +34,10 @@ def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -
 
 
 def undelivered_end(state: AgentState, clocks: Clocks) -> datetime | None:
-    """Return the end that the Node lacks; None if it lacks none. An end that has passed cancels the keep."""
+    """Return the end time of the keep that still has to be written to the Node; None if there is none.
+
+    A time in the past means that the keep is cancelled.
+    """
     keep = state.keeping.keep
     return None if keep is None else keep.waiting(state.known.node, clocks.now, clocks.uptime)
 
@@ -54,7 +57,7 @@ def node_with_keep(state: AgentState, clocks: Clocks) -> NodeState | None:
 
 
 def due_write(state: AgentState, clocks: Clocks) -> WriteKeep | None:
-    """Return the write that a Node needs after its read; None if it needs none."""
+    """Return the write that puts the owner's keep on the Node; None if the Node needs none."""
     node = state.node
     keep = state.keeping.keep
     until = undelivered_end(state, clocks)
@@ -66,7 +69,10 @@ def due_write(state: AgentState, clocks: Clocks) -> WriteKeep | None:
 
 
 def follow_node(state: AgentState, clocks: Clocks, written: WriteKeep | None = None) -> StepResult:
-    """Take over the keep of a Node that needs no write, or has just got one."""
+    """Replace the agent's copy of the keep by the Node's, and clear the failures of earlier writes.
+
+    Call this when the Node needs no `WriteKeep`, or has just got the one in `written`.
+    """
     node = state.node
     keeping = state.keeping
     if node is None:
@@ -87,7 +93,7 @@ def follow_node(state: AgentState, clocks: Clocks, written: WriteKeep | None = N
 
 
 def record_failure(state: AgentState, event: CallFailed) -> StepResult:
-    """Count a write that has failed."""
+    """Record that writing the keep to the Node has failed, and count the refusals in a row."""
     refusals = state.keeping.refusals + 1 if event.failure is CallFailure.REFUSED else 0
     problem = SetProblem("keep", f"`request --until` was not written: {event.message}")
     return StepResult(
@@ -96,5 +102,5 @@ def record_failure(state: AgentState, event: CallFailed) -> StepResult:
 
 
 def needs_retry(state: AgentState) -> bool:
-    """Whether the last write has failed, and may succeed soon."""
+    """Whether the last write of the keep has failed, and a retry may succeed soon."""
     return state.keeping.has_failed and state.keeping.refusals < REFUSED_FOR_GOOD

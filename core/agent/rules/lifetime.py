@@ -25,7 +25,7 @@ _SEARCH_INTERVAL: Final = 5.0
 
 
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
-    """End an agent that hangs. It first delivers the matches that wait."""
+    """Exit if a read of the host has hung for too long, but only after the waiting matches are delivered."""
     lifetime = state.lifetime
     seen_at = lifetime.hang_seen_at
     if not hangs(state, clocks) or state.settings.dry_run or state.settings.once:
@@ -42,7 +42,10 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 
 
 def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> StepResult:
-    """End an agent without its label. If its host may have left, search for Kubernetes."""
+    """Exit if the Node has lost the agent's label (`--while-labelled`).
+
+    If the host may have left its cluster, start a search for a kubelet or a pod.
+    """
     if not (state.settings.while_labelled or state.settings.while_exists):
         return StepResult(state)
     lifetime = _observed(state, event, clocks)
@@ -70,7 +73,7 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
 
 
 def on_kubernetes_searched(state: AgentState, event: KubernetesSearched, clocks: Clocks) -> StepResult:
-    """End the agent of a host that has left."""
+    """Exit if the host has left its cluster and the search found no kubelet or pod; else search later."""
     state = evolve(state, lifetime=evolve(state.lifetime, search_at=clocks.uptime + _SEARCH_INTERVAL))
     why = _why_left(state, clocks)
     if why and not event.pid:
@@ -85,6 +88,7 @@ def on_kubernetes_searched(state: AgentState, event: KubernetesSearched, clocks:
 
 
 def _observed(state: AgentState, event: HostChecked, clocks: Clocks) -> Lifetime:
+    """Return the updated `Lifetime`: since when the file is missing, and whether the Node was deleted."""
     lifetime = state.lifetime
     since = clocks.awake if lifetime.file_missing_since is None else lifetime.file_missing_since
     is_labelled = state.known.node is not None and state.known.node.labelled

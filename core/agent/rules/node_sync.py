@@ -30,16 +30,16 @@ from fivespot.core.retry import doubling_delay
 _SYNC_INTERVAL: Final = 10.0
 """Seconds between two regular syncs. They also keep the connection open."""
 _BEFORE_LOAN: Final = 0.5
-"""The same while a loan is about to begin."""
+"""Seconds between two syncs while a loan is about to begin."""
 _BEFORE_STOP: Final = 0.2
-"""The same while a suspend or a shutdown waits for the pods."""
+"""Seconds between two syncs while a suspend or a shutdown waits for the pods."""
 _FIRST_RETRY: Final = 0.1
 _LAST_RETRY: Final = 1.5
 """Seconds between two syncs that fail while the owner waits."""
 _PAUSE: Final = 0.1
 """Seconds after a match that led to no request. A build may start a hundred matching programs a second."""
 _IDLE_PAUSE: Final = 1.0
-"""The same on a closed Node, whose owner works all day."""
+"""Seconds after such a match on a closed Node, whose owner works all day."""
 
 
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
@@ -57,12 +57,15 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 
 
 def on_status_asked(state: AgentState, _event: StatusAsked, _clocks: Clocks) -> StepResult:
-    """Read the Node for a user."""
+    """Ask for an urgent sync, because a user waits for the current state of the Node."""
     return StepResult(with_urgent_sync(state))
 
 
 def remember_node(state: AgentState, event: NodeRead, _clocks: Clocks) -> StepResult:
-    """Take the Node of a response. The last error stays until the sync has succeeded as a whole."""
+    """Store the Node from a response, and check that it is the Node of this host.
+
+    The last error stays until the whole sync has succeeded.
+    """
     host = state.settings.host
     mismatch = "" if host is None else identity_problem(event.name, host, event.node.identity)
     known = KnownNode(name=event.name, node=event.node, mismatch=mismatch, error=state.known.error)
@@ -70,7 +73,7 @@ def remember_node(state: AgentState, event: NodeRead, _clocks: Clocks) -> StepRe
 
 
 def on_call_succeeded(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepResult:
-    """Go on with the next stage."""
+    """Start the next stage of the sync after a successful API call, or end the sync."""
     match state.sync.call:
         case WriteHeartbeat() as write:
             state = heartbeats.record_write(state, write, clocks)
@@ -125,6 +128,7 @@ def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> St
 
 
 def _begin(state: AgentState, clocks: Clocks) -> StepResult:
+    """Begin a sync: write a due request at once if the cached Node is usable, else read the Node."""
     sync = evolve(state.sync, begun_at=clocks.uptime, matches=state.requests.waiting, is_urgent=False)
     state = evolve(state, sync=sync)
     if state.known.problem or keeps.undelivered_end(state, clocks) is not None:
@@ -148,7 +152,7 @@ def _request(state: AgentState, clocks: Clocks, *, is_cached: bool = False) -> S
 
 
 def _succeed(state: AgentState, clocks: Clocks) -> StepResult:
-    """End a sync in which the Node has got its request, or needs none. Only the heartbeat follows."""
+    """End a sync in which the Node has got its request, or needs none. Then write a due heartbeat."""
     sync = state.sync
     online_since = clocks.uptime if sync.online_since is None else sync.online_since
     state = evolve(
@@ -169,6 +173,7 @@ def _succeed(state: AgentState, clocks: Clocks) -> StepResult:
 
 
 def _awaits_kubelet(state: AgentState, clocks: Clocks, online_since: float) -> bool:
+    """Whether the matches have to wait until the kubelet has reported this boot to the Node."""
     host = state.settings.host
     node = state.known.node
     if host is None or node is None or not state.known.mismatch or not state.sync.matches:

@@ -14,7 +14,10 @@ from fivespot.core.protocol.request import KEEP_REASON
 
 
 def on_matched(state: AgentState, event: Matched, clocks: Clocks) -> StepResult:
-    """Request the host for a program. It may end before the next check."""
+    """Request the host because a listed program runs, and restart the count of the owner's absence.
+
+    The program may end before the next check of the host could see it.
+    """
     return StepResult(_with_match(restart_absence(state), event.reason, clocks, event.executable))
 
 
@@ -47,7 +50,7 @@ def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -
 
 
 def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResult:
-    """Log a request that has arrived, also if the response to its write was lost."""
+    """Log our last request if the Node now has it, even if the response to the write was lost."""
     sent = state.requests.sent
     if sent is None:
         return StepResult(state)
@@ -74,13 +77,19 @@ def due_request(state: AgentState, clocks: Clocks) -> Match | None:
 
 
 def without_handled(state: AgentState) -> AgentState:
-    """Return the state without the matches of the present sync. A later match needs a later read."""
+    """Return the state without the waiting matches that the present sync has handled.
+
+    A match from after the start of the sync stays, because it needs a newer read of the Node.
+    """
     waiting = tuple(it for it in state.requests.waiting if it not in state.sync.matches)
     return evolve(state, requests=evolve(state.requests, waiting=waiting))
 
 
 def _with_match(state: AgentState, reason: str, clocks: Clocks, executable: str = "") -> AgentState:
-    """Return the state with another waiting match. It waits also on an idle Node: a loan may have begun."""
+    """Return the state with a new waiting match, and with an urgent sync to deliver it.
+
+    The match is added even if the Node was idle at its last read: a loan may have begun since.
+    """
     requests = state.requests
     match = Match(
         reason=reason, executable=executable, at=clocks.now, uptime=clocks.uptime, uid=_loan_id(state)
@@ -93,7 +102,7 @@ def _with_match(state: AgentState, reason: str, clocks: Clocks, executable: str 
 
 
 def _loan_id(state: AgentState) -> str | None:
-    """Return the value for `Match.uid`."""
+    """Return the value for `Match.uid`: the Node's `loan_id`; empty without a Node; None if unknown."""
     known = state.known
     if known.node is not None:
         return known.node.loan_id

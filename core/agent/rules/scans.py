@@ -1,4 +1,4 @@
-"""Which list is in force, when the running processes are compared with it, and which scan counts.
+"""Which program list the agent uses, when it scans the running processes, and which scan is valid.
 
 A heartbeat opens a plain Node. So it needs a whole scan that began in this loan, with the present list.
 """
@@ -26,12 +26,12 @@ _SCAN_COUNTS_FOR: Final = 30.0
 
 
 def list_source(state: AgentState) -> str:
-    """Return where the list is from, for a message."""
+    """Return where the program list comes from, for a message."""
     return state.settings.list_file or SOURCE
 
 
 def read_config(load: Callable[[], AgentConfig]) -> ConfigRead:
-    """Return the event for the list that `load` returns, or for its error."""
+    """Call `load`, and return a `ConfigRead` event with its program list or its error."""
     try:
         return ConfigRead(load())
     except NothingToMatch as error:
@@ -41,12 +41,15 @@ def read_config(load: Callable[[], AgentConfig]) -> ConfigRead:
 
 
 def read_node_list(text: str) -> ConfigRead:
-    """Return the event for the text of a Node's list."""
+    """Parse the program list from a Node's annotation, and return it as a `ConfigRead` event."""
     return read_config(lambda: parse_listed(text))
 
 
 def on_config_read(state: AgentState, event: ConfigRead, _clocks: Clocks) -> StepResult:
-    """Put a new list in force. The absence so far says nothing about its programs."""
+    """Switch to a changed program list, and restart the count of the owner's absence.
+
+    The absence so far says nothing about the programs of the new list.
+    """
     problem = SetProblem("configuration", event.problem)
     if event.config is None or event.config == state.scans.config:
         return StepResult(state, (problem,))
@@ -55,7 +58,10 @@ def on_config_read(state: AgentState, event: ConfigRead, _clocks: Clocks) -> Ste
 
 
 def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepResult:
-    """Follow the list on the Node of this host."""
+    """Switch to the Node's program list if that has changed, unless the agent has a file of its own.
+
+    If a request would end no pod now, also require a full scan once that changes.
+    """
     if not state.is_armed:
         state = _disarmed(state)
     if state.settings.list_file or state.node is None:
@@ -72,12 +78,15 @@ def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepRes
 
 
 def on_node_missing(state: AgentState, _event: NodeMissing, _clocks: Clocks) -> StepResult:
-    """Let the next Node get a scan of its own."""
+    """Forget the loan of the last full scan, so that the next Node gets a new full scan."""
     return StepResult(_disarmed(state))
 
 
 def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> StepResult:
-    """Begin the scan that is due. Only the watcher's own events begin one, so scans never overtake."""
+    """Begin a scan of the processes if one is due.
+
+    Only events from the watcher thread begin a scan, so one scan never overtakes another.
+    """
     scans = state.scans
     due_at = clocks.uptime + _SCAN_INTERVAL
     if _needs_whole_scan(state):
@@ -89,7 +98,10 @@ def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> S
 
 
 def on_execs_lost(state: AgentState, _event: ExecsLost, _clocks: Clocks) -> StepResult:
-    """Read all processes. A short program of the owner may have ended already."""
+    """Scan all processes, because the kernel has dropped exec events.
+
+    Also restart the count of the owner's absence: a short program of the owner may have ended already.
+    """
     text = "the kernel dropped events, because programs start too fast; reading all processes"
     return StepResult(
         restart_absence(state), (Log("warning", text), BeginScan(state.scans.config, whole=True))
@@ -109,7 +121,7 @@ def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> 
 
 
 def scan_result(state: AgentState, clocks: Clocks) -> Heartbeat | None:
-    """Return the scan's part of a heartbeat; None if no scan counts now."""
+    """Return what the last scan contributes to a heartbeat; None if that scan is too old or invalid."""
     if _needs_whole_scan(state) or clocks.uptime - state.scans.finished_at >= _SCAN_COUNTS_FOR:
         return None
     return state.scans.result
@@ -120,10 +132,14 @@ def _needs_whole_scan(state: AgentState) -> bool:
 
 
 def _armed_loan(state: AgentState) -> str | None:
+    """Return the Node's `loan_id` if a new request would end pods; else None."""
     node = state.node
     return node.loan_id if node is not None and state.is_armed else None
 
 
 def _disarmed(state: AgentState) -> AgentState:
-    """Return the state in which matches are dropped. When it ends, running programs have to match again."""
+    """Return the state that requires a full scan as soon as a request would end pods again.
+
+    Until then matches are dropped, so programs that still run have to be matched again.
+    """
     return evolve(state, scans=evolve(state.scans, loan_id=None))

@@ -1,4 +1,4 @@
-"""When the agent takes and ends its sleep lock, and when it makes up for a sleep (ADR/0066).
+"""When the agent takes and releases its sleep lock, and when it suspends the host itself (ADR/0066).
 
 Each lock ends without a controller and without a network: at a time, or when the owner asks for the host.
 """
@@ -38,7 +38,10 @@ _PART: Final = "sleep lock"
 
 
 def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
-    """Return what cluster and owner ask for. A request counts at once, also if it is not delivered."""
+    """Return the state of the sleep lock that the cluster and the owner ask for.
+
+    A reclaim request allows sleep at once, even before it has reached the Node.
+    """
     if state.requests.waiting:
         return Sleep.ALLOWED
     node = node_with_keep(state, clocks)
@@ -54,7 +57,10 @@ def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
 
 
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
-    """Check the lock when something else is wanted, and regularly while the Node has a use for it."""
+    """Start a check of the sleep lock if the wanted state has changed, or if a regular check is due.
+
+    Regular checks happen only while the lock is in use.
+    """
     lock = state.lock
     if lock.call is not None or state.settings.once:
         return StepResult(state)
@@ -69,7 +75,7 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 
 
 def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResult:
-    """Record when the controller has renewed the lease."""
+    """Record the Node's `awake-until` if it has changed, and when the agent first saw the new value."""
     node = event.node
     lease = None if node.awake_until is None else later(node.awake_until, node.skew)
     if lease == state.lock.lease:
@@ -78,7 +84,10 @@ def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResu
 
 
 def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> StepResult:
-    """Take the lock if lid and battery allow it. Otherwise end it, and make up for a prevented sleep."""
+    """Take the sleep lock if it is wanted, and lid and battery allow it; else release it.
+
+    Also suspend the host if the lock has prevented a suspend that the host needs.
+    """
     wanted = wanted_sleep(state, clocks)
     lock = state.lock
     lid = lid_after(lock.lid, event.lid, on_battery=event.on_battery)
@@ -136,6 +145,7 @@ def heartbeat_part(state: AgentState) -> Heartbeat:
 
 
 def _is_in_use(state: AgentState) -> bool:
+    """Whether the lock needs checks: the Node asks for a lock or a timer, or earlier state remains."""
     node = state.node
     is_asked = node is not None and (node.wants_timer or lock_end(node) is not None)
     lock = state.lock
@@ -145,6 +155,7 @@ def _is_in_use(state: AgentState) -> bool:
 
 
 def _check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult:
+    """Start a check: record the wanted state, release an unwanted lock, and send `ReadPower` if needed."""
     checked_at = state.lock.checked_at
     kept_awake = state.lock.state in LOCK_REASONS
     has_slept = checked_at is not None and clocks.has_slept_since(checked_at)
@@ -169,9 +180,10 @@ def _check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult:
 
 
 def _with_sessions(lock: SleepLock, power: PowerRead, clocks: Clocks) -> SleepLock:
-    """Return the state after a read. Plasma ignores the weak lock, and would ask for a password.
+    """Return the lock's state with `blocks_idle` updated, if `power` has a new read of the sessions.
 
-    It heeds a lock for `idle`. Behind its locker, that does not keep the screen on.
+    KDE Plasma ignores the weak sleep lock, and would ask for a password. It does respect a lock for `idle`.
+    While its screen is locked, that lock does not keep the screen on.
     """
     if lock.call != ReadPower(with_sessions=True) or power.problem:
         return lock
@@ -185,7 +197,7 @@ def _call(state: AgentState, call: SleepCall) -> StepResult:
 
 
 def _enter(state: AgentState, new: Sleep) -> StepResult:
-    """Record and log a new state. If it has no lock, end the lock."""
+    """Record and log a new state of the sleep lock. Release the lock if the new state needs none."""
     old = state.lock.state
     if new is old:
         return StepResult(state)
@@ -197,7 +209,7 @@ def _enter(state: AgentState, new: Sleep) -> StepResult:
 
 
 def _make_up(state: AgentState, power: PowerRead, clocks: Clocks) -> StepResult:
-    """Suspend a host to which the agent owes a sleep, if it is time, and if that is up to the agent."""
+    """Suspend the host to make up for a prevented suspend, if that is due and is the agent's job."""
     if not sleep.is_due(state.lock.owed_since, power.lid, clocks.now):
         return StepResult(state)
     if awaits_next_start(state.node, clocks.now):
@@ -211,6 +223,7 @@ def _make_up(state: AgentState, power: PowerRead, clocks: Clocks) -> StepResult:
 
 
 def _owes_nothing(state: AgentState) -> StepResult:
+    """Forget a suspend that the agent had to make up for, and clear its problem in /readyz."""
     if state.lock.owed_since is None:
         return StepResult(state)
     return StepResult(evolve(state, lock=evolve(state.lock, owed_since=None)), (SetProblem("suspend", ""),))

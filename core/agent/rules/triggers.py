@@ -14,8 +14,9 @@ class TriggerState(NamedTuple):
     """The state of a trigger that the list or the Node asks for.
 
     Attributes:
-        problem: why it would not be noticed; empty if it would. None while it starts.
-        sign: why the owner does not count as away; None if the owner does.
+        problem: why the agent would not notice the trigger; empty if it would. None while the trigger's
+            monitor starts.
+        sign: why the owner counts as present; None if the trigger shows no sign of the owner.
         lasting_reason: the reason of a request, if the present state counts like a running program.
         detail: a sentence on its present value, for `5spot-agent status`.
     """
@@ -32,12 +33,16 @@ def needs_sessions(state: AgentState) -> bool:
 
 
 def load_limit(state: AgentState) -> float | None:
-    """Return the Node's limit for `onLoad`, which applies to any list; None if the load need not be read."""
+    """Return the Node's `onLoad` limit in cores; None if the load need not be measured.
+
+    The limit applies whichever program list the agent uses.
+    """
     node = state.node
     return None if node is None else node.load_limit
 
 
 def _unlock(state: AgentState) -> TriggerState | None:
+    """Return the state of the trigger `onUnlock`; None if it is off."""
     if not needs_sessions(state):
         return None
     desktop = state.watch.desktop
@@ -51,6 +56,7 @@ def _unlock(state: AgentState) -> TriggerState | None:
 
 
 def _load(state: AgentState) -> TriggerState | None:
+    """Return the state of the trigger `onLoad`; None if it is off."""
     limit = load_limit(state)
     if limit is None:
         if LOAD not in state.scans.config.triggers:

@@ -52,7 +52,7 @@ def on_timer_answered(state: AgentState, event: TimerAnswered, clocks: Clocks) -
 
 
 def confirmed_alarm(state: AgentState) -> datetime | None:
-    """Return the time of the timer that systemd is known to have; None without one."""
+    """Return when the wake-up timer fires, if systemd has confirmed that timer; else None."""
     timer = state.timer
     return None if timer is None or timer.in_flight or timer.problem else timer.at
 
@@ -63,7 +63,10 @@ def timer_problem(state: AgentState) -> str:
 
 
 def heartbeat_part(state: AgentState) -> Heartbeat:
-    """Return what a heartbeat says about `wakeUp`. It waits for no call: no loan depends on the timer."""
+    """Return what a heartbeat says about `wakeUp`.
+
+    It does not wait for a `SetTimer` in flight, because no loan depends on the timer.
+    """
     return of_feature(WAKE_UP, works=not timer_problem(state)) if _is_asked(state) else NO_WORDS
 
 

@@ -18,7 +18,7 @@ _HANGS_AFTER: Final = 10.0
 
 
 def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> StepResult:
-    """Take the readings, and continue or restart the count of the absence."""
+    """Store the readings of the host, and continue or restart the count of the owner's absence."""
     before = state.watch
     state = evolve(state, watch=_with_readings(state, event, clocks))
     triggers = trigger_states(state)
@@ -40,7 +40,7 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
 
 
 def presence_now(state: AgentState, clocks: Clocks) -> Presence:
-    """Return what the agent knows of its owner. A suspend or a hang ends the absence at once."""
+    """Return the owner's presence. After a suspend, or while a read hangs, the owner is not away."""
     presence = state.watch.presence
     checked_at = state.watch.checked_at
     # A person may have woken the host.
@@ -49,7 +49,10 @@ def presence_now(state: AgentState, clocks: Clocks) -> Presence:
 
 
 def restart_absence(state: AgentState) -> AgentState:
-    """Return the state after a sign of the owner, or a gap, that the next check may not find."""
+    """Return the state in which the count of the owner's absence starts again.
+
+    Use it after a sign of the owner, or a gap in the monitoring, that the next check may not find.
+    """
     return evolve(state, watch=evolve(state.watch, presence=state.watch.presence.interrupted()))
 
 
@@ -69,6 +72,7 @@ def hangs(state: AgentState, clocks: Clocks) -> bool:
 
 
 def _with_readings(state: AgentState, event: HostChecked, clocks: Clocks) -> Watch:
+    """Return a new `Watch` with the readings in the event, and the updated processor usage."""
     if event.processor_times is None:
         usage = ProcessorUsage()
         load_problem = event.load_problem or None

@@ -34,7 +34,7 @@ class Context:
     """An API server, the way to it, and the credentials for it.
 
     Attributes:
-        name: of the context; empty for the ServiceAccount of a pod.
+        name: the name of the context; empty for the ServiceAccount of a pod.
         origin: the kubeconfig files, or the ServiceAccount; for messages.
         files: all files that were read or looked for.
         server: the URL.
@@ -42,8 +42,8 @@ class Context:
         headers: the user and groups to impersonate.
         tls_server_name: the name in the server's certificate, if it is not the URL's host.
         scheme: the word before `token` in the header Authorization.
-        token_file: has newer tokens later.
-        plugin: issues the credentials; see `with_issued`.
+        token_file: the file from which newer tokens are read later.
+        plugin: the exec plugin that issues the credentials; see `with_issued`.
     """
 
     name: str
@@ -74,7 +74,11 @@ class Context:
         )
 
     def complete_trust(self, tls: ssl.SSLContext) -> None:
-        """Trust what Go trusts: an authority need not be a root, and without one the system's count."""
+        """Make `tls` verify servers as Go does.
+
+        An intermediate certificate may serve as the authority. Without an authority, the system's are
+        trusted.
+        """
         tls.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         if not self.authority.content and not self.insecure:
             tls.load_default_certs()
@@ -100,7 +104,8 @@ class ContextChoice:
 def find_context(kubeconfig: str | None, choice: ContextChoice, pod: InCluster | None) -> Context:
     """Return the context that kubectl would use. This reads files, but runs no plugin.
 
-    Read `kubeconfig`, else $KUBECONFIG, else ~/.kube/config. If they name no cluster, `pod` counts.
+    Read `kubeconfig`, else $KUBECONFIG, else ~/.kube/config. If they name no cluster, use the access in
+    `pod`.
 
     Raises:
         NoCluster: there is no such context, or it cannot be used. The message names file, field and remedy.
@@ -121,9 +126,9 @@ def find_context(kubeconfig: str | None, choice: ContextChoice, pod: InCluster |
 
 
 def kubeconfig_advice(distributions: Iterable[Distribution] = DISTRIBUTIONS) -> str:
-    """Return what to do without a kubeconfig. It names those that a distribution has left on this host.
+    """Return the advice for a user without a kubeconfig. It names those of k0s and others on this host.
 
-    They are never used unasked: the user may mean another cluster.
+    These files are never used unless the user asks: the user may mean another cluster.
     """
     advice = ["name a kubeconfig with --kubeconfig"]
     for name, path in ((each.name, each.admin_kubeconfig) for each in distributions if each.admin_kubeconfig):
@@ -228,6 +233,7 @@ def _with_tls(context: Context, cluster: Entry) -> Context:
 
 
 def _with_user(context: Context, cluster: Entry, user: Entry) -> Context:
+    """Return the context with the user's credentials: certificate, token, password or exec plugin."""
     certificate = _pem(user, "client-certificate", context.files)
     key = _pem(user, "client-key", context.files) if certificate.content else Pem()
     # OpenSSL would ask for the password of an encrypted key on the terminal.
@@ -268,6 +274,7 @@ def _token(user: Entry, files: Files) -> str:
 
 
 def _pem(entry: Entry, field: str, files: Files) -> Pem:
+    """Return the PEM text from the file that `field` names, or from the inline `<field>-data`."""
     path = entry.path(field)
     inline = entry.text(f"{field}-data")
     if path and inline:

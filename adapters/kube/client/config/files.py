@@ -41,23 +41,23 @@ class Entry:
         return NoCluster(f"{self.file}: {self.place}{field}: {remedy}")
 
     def text(self, field: str) -> str:
-        """Return a text."""
+        """Return the value of a string field."""
         return str(self._checked(field, self.fields.get(field), str))
 
     def flag(self, field: str) -> bool:
-        """Return a boolean."""
+        """Return the value of a boolean field."""
         return bool(self._checked(field, self.fields.get(field), bool))
 
     def texts(self, field: str) -> list[str]:
-        """Return a list of texts."""
+        """Return the value of a field that is a list of strings."""
         return [self._checked(name, item, str) for name, item in self._items(field)]
 
     def part(self, field: str) -> "Entry":
-        """Return a mapping."""
+        """Return the mapping in a field, as an Entry."""
         return self._entry(field, self.fields.get(field))
 
     def parts(self, field: str) -> "list[Entry]":
-        """Return a list of mappings."""
+        """Return the mappings in a list field, each as an Entry."""
         return [self._entry(name, item) for name, item in self._items(field)]
 
     def path(self, field: str) -> Path | None:
@@ -102,7 +102,7 @@ class Files:
         return content
 
     def changed(self, but: Path | None = None) -> bool:
-        """Return whether a file has changed, appeared or disappeared. `but` does not count."""
+        """Return whether any file except `but` has changed, appeared or disappeared."""
         return any(file_stamp(path) != stamp for path, stamp in self.stamps.items() if path != but)
 
 

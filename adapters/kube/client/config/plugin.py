@@ -1,4 +1,4 @@
-"""The exec plugin of a kubeconfig: how to start it, and how to read its answer. `credentials.py` runs it.
+"""The exec plugin of a kubeconfig: how to start it, and how to read its output. `credentials.py` runs it.
 
 The protocol: kubernetes.io/docs/reference/config-api/client-authentication.v1.
 """
@@ -40,9 +40,9 @@ class Plugin:
     Attributes:
         entry: the field `exec`.
         command: the program and its arguments.
-        variables: are added to the environment.
+        variables: the variables that are added to the plugin's environment.
         mode: `interactiveMode`.
-        spec: of the ExecCredential in $KUBERNETES_EXEC_INFO, without `interactive`.
+        spec: the spec of the ExecCredential in $KUBERNETES_EXEC_INFO, without `interactive`.
     """
 
     entry: Entry
@@ -126,6 +126,7 @@ def plugin_of(user: Entry, cluster: Entry, authority: bytes) -> Plugin | None:
 
 
 def _cluster_info(cluster: Entry, authority: bytes) -> Any:
+    """Return `spec.cluster` of the ExecCredential: the facts about the cluster that a plugin gets."""
     info = {field: cluster.fields[field] for field in _TOLD if cluster.fields.get(field)}
     if authority:
         info["certificate-authority-data"] = base64.b64encode(authority).decode()

@@ -12,7 +12,7 @@ from fivespot.adapters.kube.client.config.proxy import host_and_port
 _ANONYMOUS: Final = b"\x05\x00"
 _PASSWORD: Final = b"\x05\x02"
 _ADDRESS_BYTES: Final = {1: 4, 4: 16}
-"""By the type of an address: IPv4 and IPv6. A host name begins with its length."""
+"""The size of an IPv4 and an IPv6 address, by its SOCKS5 type. A host name begins with its length."""
 _LONGEST: Final = 255
 
 
@@ -42,6 +42,7 @@ def open_tunnel(proxy: str, server: str, seconds: float) -> socket.socket:
 
 
 def _ask_http(proxy: socket.socket, host: bytes, port: int, login: list[bytes]) -> None:
+    """Make an HTTP proxy connect to the server, with CONNECT."""
     target = (b"[%b]:%d" if b":" in host else b"%b:%d") % (host, port)
     header = b"Proxy-Authorization: Basic %b\r\n" % base64.b64encode(b":".join(login)) if login else b""
     proxy.sendall(b"CONNECT %b HTTP/1.1\r\nHost: %b\r\n%b\r\n" % (target, target, header))
@@ -51,6 +52,7 @@ def _ask_http(proxy: socket.socket, host: bytes, port: int, login: list[bytes]) 
 
 
 def _ask_socks(proxy: socket.socket, host: bytes, port: int, login: list[bytes]) -> None:
+    """Make a SOCKS5 proxy connect to the server, after a login if it asks for one."""
     proxy.sendall(b"\x05\x02\x00\x02" if login else b"\x05\x01\x00")
     method = _receive(proxy, 2)
     if method == _PASSWORD and login:

@@ -27,7 +27,10 @@ _YIELD_SECONDS: Final = 0.25
 
 
 class Authors:
-    """The conditions and Events of one child cluster. No failure or delay of theirs stops a removal."""
+    """Tells the authors of pods in one child cluster why their pods end, by conditions and Events.
+
+    If that fails or is slow, the removal of the pods still goes on.
+    """
 
     def __init__(self, gateway: Gateway, clock: Clock, metrics: Metrics) -> None:
         self._gateway = gateway
@@ -74,6 +77,7 @@ class Authors:
         await asyncio.sleep(max(0, min(self._quiet_until - self._clock.monotonic(), _YIELD_SECONDS)))
 
     async def _mark(self, pod: DeletePod, why: Disruption) -> None:
+        """Patch the pod's condition, and log only the first failure in a row."""
         late_at = self._clock.monotonic() + BORROWER_WRITE_TIMEOUT
         condition = pod_condition(why, self._clock.now())
         try:

@@ -52,7 +52,7 @@ class Child:
 
     @property
     def silence(self) -> ApiError | None:
-        """Return the error that has lasted so long that the cache is not reliable; None without one."""
+        """Return the error of the Node watch if it has lasted so long that the cache is stale; else None."""
         nodes = self.nodes
         return nodes.failing if nodes is not None and nodes.failing_for > UNRELIABLE_AFTER else None
 
@@ -62,7 +62,10 @@ class Child:
         return attrs.evolve(found, why=found.why + self.remedy(fault))
 
     def remedy(self, fault: FivespotError | None) -> str:
-        """Return the end of a fault's message: how to grant the permissions for the own cluster."""
+        """Return the command that grants a permission missing in the controller's own cluster; else empty.
+
+        The text is appended to the fault's message.
+        """
         # RBAC's message always has these words. Any other 403 comes from an admission plugin.
         denied = isinstance(fault, Forbidden) and f'cannot {fault.request.verb} resource "' in fault.message
         return f"; to grant it: {LEND_NODES}" if self.own and denied else ""

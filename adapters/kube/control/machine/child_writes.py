@@ -167,6 +167,7 @@ class ChildWrites:
                 raise
 
     async def _clear_request(self, action: act.ClearReclaimRequest) -> None:
+        """Remove the handled reclaim request from the Node, unless a newer one has replaced it."""
         node = value_of(self.child.named(action.node.name))
         annotations = node.annotations if node is not None else {}
         if (

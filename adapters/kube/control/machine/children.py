@@ -62,7 +62,11 @@ def _shared_key(namespace: str, secret: str, entry: str) -> ChildKey:
 
 @attrs.define(kw_only=True, eq=False)
 class _Entry:
-    """One kubeconfig. `kept_until` is set while `child` outlives it; then `why` says how it was lost."""
+    """The connection for one kubeconfig Secret, and the machines that use it.
+
+    `kept_until` is set while `child` stays connected although its kubeconfig is lost. Then `why` says how it
+    was lost.
+    """
 
     users: set[str] = attrs.field(factory=set)
     task: asyncio.Task[None] = attrs.field(init=False)
@@ -159,6 +163,7 @@ class Children:
             self._on_state(key, frozenset({user}))
 
     def _leave(self, user: str, key: ChildKey) -> None:
+        """Remove a machine from the users of a child cluster, and disconnect after the last one."""
         entry = self._entries[key]
         entry.users.discard(user)
         self.pacing.forget(user)
@@ -187,7 +192,10 @@ class Children:
             entry.news.set()
 
     async def _keep(self, key: ChildKey, entry: _Entry) -> None:
-        """Follow the Secret until cancelled, and report when the cluster falls silent or answers again."""
+        """Keep the connection in line with its Secret, until cancelled.
+
+        Also tell its machines when the cluster stops responding, or responds again.
+        """
         silent = False
         while True:
             entry.news.clear()
@@ -241,6 +249,7 @@ class Children:
             await self._swap(key, entry, self._made(key, entry, gateway), text)
 
     def _refuse(self, key: ChildKey, entry: _Entry, text: str | None, found: Unknown) -> None:
+        """Record why the Secret gives no usable kubeconfig, and tell the machines. Keep an old connection."""
         grant = f"; run: {PRINT_ROLES}" if found.reason == reasons.PERMISSION_DENIED else ""
         why = Unknown(found.reason, f"Secret {key.namespace}/{key.secret}: {found.why}{grant}")
         entry.text = text
@@ -292,6 +301,7 @@ class Children:
         self._on_state(key, frozenset(entry.users))
 
     def _made(self, key: ChildKey, entry: _Entry, gateway: Gateway) -> Child:
+        """Return a `Child` for a new client, and start its watch of Nodes."""
         heard = asyncio.Event()
 
         def state(stream: WatchSpec[Any], users: frozenset[str]) -> None:

@@ -175,6 +175,7 @@ class MachineController:
         return list(self._views.values())
 
     def _changed(self, key: str) -> None:
+        """Enqueue a changed machine in the `_stopping` loop too, if its pods may have to stop at once."""
         view = self._views[key]
         memory = self._memory.get(key)
         if memory is not None and memory.owner_waits_since is not None:

@@ -1,4 +1,4 @@
-"""Checks that the DaemonSets exist which pods name as their controllers. Any author can name one."""
+"""Checks that the DaemonSet which a pod names as its controller exists. Any pod's author can name one."""
 
 import asyncio
 import itertools
@@ -39,7 +39,7 @@ class DaemonSets:
     def want(self, machine: str, pods: Iterable[PodView]) -> None:
         """Set the pods of a machine, and start the checks that are missing.
 
-        A pod that ends soon starts none: on a host that sleeps, it outlasts its deleted DaemonSet.
+        A pod that ends soon starts no check: on a host that sleeps, it outlasts its deleted DaemonSet.
         """
         before = self._named.pop(machine, set())
         claims = (((pod.namespace, pod.controller), pod) for pod in pods if pod.daemon and pod.controller)
@@ -54,14 +54,14 @@ class DaemonSets:
                 self._missing.discard(ref)
 
     def corrected(self, pods: Known[tuple[PodView, ...]]) -> Known[tuple[PodView, ...]]:
-        """Return the pods. One whose DaemonSet is known not to exist is no daemon."""
+        """Return the pods, with `daemon` cleared for those whose DaemonSet is known not to exist."""
         if not self._missing or not isinstance(pods, Present):
             return pods
         false = {pod.uid for pod in pods.value if (pod.namespace, pod.controller) in self._missing}
         return Present(tuple(attrs.evolve(it, daemon=False) if it.uid in false else it for it in pods.value))
 
     async def wait_for_checks(self, machine: str, seconds: float) -> None:
-        """Wait until each check for a machine has had an answer or an error, or the time is up."""
+        """Wait until each check for a machine has had a response or an error, or the time is up."""
         until = self._clock.monotonic() + seconds
         for _, tried in [self._checks[ref] for ref in self._named.get(machine, ())]:
             await event_or_time(tried, self._clock, until)
@@ -72,6 +72,7 @@ class DaemonSets:
         await asyncio.gather(*tasks, return_exceptions=True)
 
     async def _check(self, ref: _Ref, tried: asyncio.Event) -> None:
+        """Retry until it is known whether a DaemonSet exists. If it does not, requeue its pods' machines."""
         for failures in itertools.count(1):
             try:
                 exists = await self._exists(*ref)
@@ -96,7 +97,10 @@ class DaemonSets:
         return found is not None and found["metadata"]["uid"] == owner.uid
 
     async def _resource(self, group: str) -> Resource | None:
-        """Return a group's kind DaemonSet. `resolve` would believe the 404 of a proxy in an outage."""
+        """Return the resource of the kind DaemonSet in an API group; None if the group has no such kind.
+
+        This does not use `resolve`, which would take a proxy's 404 during an outage for a missing kind.
+        """
         if group == DAEMON_SETS.group:
             return DAEMON_SETS
         groups = (await self._client.document("/apis"))["groups"]

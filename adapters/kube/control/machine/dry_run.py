@@ -46,7 +46,10 @@ class SpecChecks:
         self._passed: deque[frozenset[tuple[str, ...]]] = deque(maxlen=_MOST_REMEMBERED)
 
     async def check(self, client: Operations, obs: Observation, now: datetime) -> SpecCheck:
-        """Return the result of the short check if that is enough and passes, else of all three dry runs."""
+        """Check by dry runs that the API server would create a machine's objects, and return the result.
+
+        If the single dry run of `short_check` is enough and passes, skip the dry runs of all three objects.
+        """
         machine = obs.machine
         first = short_check(obs)
         if first is not None and await self._passes(client, machine.metadata.namespace, first):
@@ -70,6 +73,7 @@ async def dry_run(client: Operations, machine: MachineView, capi_version: str, n
 
 
 async def _try(client: Operations, namespace: str, create: Create) -> DryRunError | None:
+    """Send one creation as a dry run. Return its error; None if the server would accept the object."""
     try:
         async with asyncio.timeout(_DRY_RUN_TIMEOUT):
             resource = await resource_for(client, create)

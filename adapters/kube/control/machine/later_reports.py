@@ -16,7 +16,10 @@ _LONGEST: Final = 60.0
 
 
 class LaterReports:
-    """The machines that were created shortly after another one. `wake` gets them when their wait is over."""
+    """Delays the first status write of machines whose objects are created in a burst.
+
+    `wake` is called with their keys when the delay is over.
+    """
 
     def __init__(self, clock: Clock, wake: Callable[[Iterable[str]], None]) -> None:
         self._clock = clock
@@ -26,11 +29,11 @@ class LaterReports:
         self._lull_at = float("-inf")
 
     def waits(self, key: str) -> bool:
-        """Return whether the first report of a machine has to wait."""
+        """Return whether the first status write of a machine has to wait."""
         return key in self._waiting
 
     def created(self, key: str) -> None:
-        """Record that the objects of a machine were created. The report of a single one does not wait."""
+        """Record that a machine's objects were created. Delay its status if another's were just created."""
         now = self._clock.monotonic()
         if now < self._lull_at:
             self._waiting.add(key)
@@ -38,7 +41,7 @@ class LaterReports:
         self._lull_at = now + _LULL
 
     async def run(self) -> None:
-        """End each wait, until cancelled."""
+        """Wake the waiting machines when the creations pause, or after `_LONGEST`. Run until cancelled."""
         while True:
             await self._begun.wait()
             latest = self._clock.monotonic() + _LONGEST

@@ -1,4 +1,4 @@
-"""The live reads that a decision asks for. Each answer updates the cache."""
+"""The live reads that a decision asks for. Each response updates the cache."""
 
 import asyncio
 from typing import Any, TypeVar
@@ -76,6 +76,7 @@ class LiveReads:
             return child.unreadable(None, f"its pods were not listed within {URGENT_TIMEOUT:g} s")
 
     async def _from(self, child: Child, obs: Observation, part: Part) -> Known[Any]:
+        """Read one part of an observation from the child cluster: the last Node, the pods or the volumes."""
         client = child.gateway.operations(urgent=self._urgent)
         if part is Part.LAST_NODE:
             seen = value_of(obs.last_node)
@@ -102,6 +103,7 @@ class LiveReads:
 async def _get(
     client: Operations, watches: Watches, stream: WatchSpec[Known[T]], namespace: str | None, name: str
 ) -> Known[T]:
+    """Read one object from the API server, update the cache with the result, and return its view."""
     reflector = watches.reflector(stream)
     before = reflector.get(namespace, name) if reflector is not None else None
     resource = await client.resolve(stream.group, stream.kind, stream.version)

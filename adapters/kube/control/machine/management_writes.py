@@ -142,6 +142,7 @@ class ManagementWrites:
         )
 
     async def _unblock(self, machine: MachineView, action: act.UnblockDeletion) -> None:
+        """Patch the finalizers or the SSH key of an infrastructure object, so that its deletion can end."""
         patch: dict[str, Any] = {"metadata": {"resourceVersion": action.resource_version}}
         if action.finalizers is not None:
             patch["metadata"]["finalizers"] = action.finalizers

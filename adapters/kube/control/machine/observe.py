@@ -46,7 +46,10 @@ class CacheObserver:
     same_host: Callable[[str], str | None]
 
     def follow(self, machine: MachineView, memory: Memory) -> bool:
-        """Watch the agent's ConfigMap and the pods while they matter. Return whether an answer is missing."""
+        """Watch the agent's ConfigMap and the Node's pods while the machine needs them.
+
+        Return whether any cache that the machine needs still waits for its first list.
+        """
         key = child_key(machine)
         meta = machine.metadata
         way = way_of(machine)
@@ -82,6 +85,7 @@ class CacheObserver:
         )
 
     def _with_objects(self, machine: MachineView, child: Child | Unknown, memory: Memory) -> Observation:
+        """Return the observation of a machine that is lent through Cluster API's objects."""
         namespace = machine.metadata.namespace
         name = machine.metadata.name
         capi = self._cached(streams.CAPI_MACHINES, namespace, name)
@@ -119,7 +123,10 @@ class CacheObserver:
         return confirmed(obs, {part: await self.live.read(obs, part) for part in parts})
 
     def _access_lost(self, machine: MachineView, child: Child | Unknown) -> Unknown | None:
-        """Return the loss of the kubeconfig, unless the connection fails too: that is the greater fault."""
+        """Return why the kubeconfig is lost while the old connection still works; else None.
+
+        If the connection fails too, that greater fault is reported instead.
+        """
         return self.children.lost(child_key(machine)) if isinstance(child, Child) else None
 
     def _cached(self, stream: WatchSpec[Known[T]] | None, namespace: str, name: str) -> Known[T]:
@@ -131,6 +138,7 @@ class CacheObserver:
     def _host_users(
         self, machine: MachineView, ours: DependentView | None
     ) -> Known[tuple[DependentView, ...]]:
+        """Return the infrastructure objects in the machine's namespace that use the same host."""
         labelled = streams.dependent_stream(machine, Role.INFRASTRUCTURE)
         plain = streams.plain_stream(machine)
         if labelled is None or plain is None:
@@ -146,6 +154,7 @@ class CacheObserver:
         return Present(tuple(sorted(near, key=lambda view: view.metadata.name)))
 
     def _reflector(self, stream: WatchSpec[T]) -> Reflector[T] | Unknown:
+        """Return the cache of a stream; Unknown if it is not filled yet, not served, or forbidden."""
         reflector = self.watches.reflector(stream)
         if reflector is None or not reflector.synced.is_set() or not reflector.served:
             return streams.unreadable(

@@ -1,4 +1,4 @@
-"""Applies `core/reconcile/repeats.py` to the Nodes of all machines."""
+"""Slows down writes to a Node that another program keeps undoing, by `core/reconcile/repeats.py`."""
 
 import asyncio
 from collections.abc import Callable
@@ -29,13 +29,16 @@ class Pacing:
         return self._clock.monotonic()
 
     def of(self, machine: str, node: NodeView) -> NodeHistory:
-        """Return a machine's writes to this Node. A Node that has joined again has none."""
+        """Return the history of a machine's writes to this Node. A Node with a new uid starts a new one."""
         if (found := self._writes.get(machine)) is None or found.uid != node.uid:
             found = self._writes[machine] = NodeHistory(node.uid)
         return found
 
     def failure(self, machine: str, *, urgent: bool) -> StepFailed | None:
-        """Return what a machine has to report. Enqueue it when the report ends."""
+        """Return the failure to report because a machine's writes to its Node are undone; else None.
+
+        Also set a timer that enqueues the machine when that report expires.
+        """
         found = self._writes.get(machine)
         if found is None or (report := found.report(self.now(), urgent=urgent)) is None:
             return None

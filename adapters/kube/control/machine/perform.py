@@ -60,6 +60,7 @@ class KubePerformer:
         return self._urgent or urgency_of(machine) is Urgency.NOW
 
     async def _one(self, machine: MachineView, action: act.Action, outcome: Outcome) -> None:
+        """Send one action to its cluster. Turn each failure except a Conflict into StepFailed."""
         child = None
         try:
             if isinstance(action, act.ManagementAction):
@@ -110,7 +111,10 @@ class KubePerformer:
         return recorded
 
     async def _label(self, machine: MachineView, action: act.SetLabels, send: Send, outcome: Outcome) -> None:
-        """Wait only briefly, because a reclaim of the machine waits for this reconcile. The write goes on."""
+        """Send a `SetLabels`, and wait only briefly for it. After the timeout, the write goes on.
+
+        The wait is short because a reclaim of the machine has to wait for this reconcile.
+        """
         try:
             async with asyncio.timeout(BORROWER_WRITE_TIMEOUT):
                 await self._children.writes.perform(child_key(machine), action, send)

@@ -44,17 +44,17 @@ class Slots:
         return slot
 
     def seen(self, machine: MachineView) -> None:
-        """See `SlotTable.seen`."""
+        """Update the slots with the stage in a machine's status (`SlotTable.seen`)."""
         self._table.seen(machine, self._clock.monotonic(), self._clock.now())
         self._notify()
 
     def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
-        """See `SlotTable.settled`."""
+        """Record that a machine begins no join or drain, and free its unused slots (`SlotTable.settled`)."""
         self._table.settled(key, status)
         self._notify()
 
     def refused(self, key: str) -> None:
-        """See `SlotTable.refused`."""
+        """Free the slot of a machine that the API server refuses to create (`SlotTable.refused`)."""
         self._table.refused(key)
         self._notify()
 

@@ -43,13 +43,17 @@ class KubeStatusWriter:
     _urgent: bool
 
     def next_report(self, view: MachineView, now: float) -> float:
-        """Return the earliest time for a status that only reports."""
+        """Return the earliest monotonic time at which to write a status that is only informational.
+
+        That is later than `now` while another program keeps replacing the status (`Rewrites`).
+        """
         return self._triggers.rewrites[view.metadata.key].next_write(view.status, now)
 
     async def write(self, view: MachineView, decision: Decision, memory: Memory) -> bool:
         """Write the status, then report the changes as metrics, Events and logs.
 
-        If the server drops fields or refuses the status, this process remembers it, or no removal would run.
+        If the server drops fields or refuses the status, keep the status in `memory`. Otherwise no removal
+        would run.
 
         Return False if the machine is gone, or has changed.
         """

@@ -143,7 +143,10 @@ class Triggers:
         return needs_access(view, self.node_of(view), created=self._has_capi_machine(view))
 
     def _capi_machines(self, view: MachineView) -> Reflector[Known[CapiMachineView]] | None:
-        """Return the cache; None if the way has no Machines. An earlier machine may have left one."""
+        """Return the cache of CAPI Machines; None if this machine is not lent through Cluster API.
+
+        A CAPI Machine of the same name would then be left over from an earlier machine.
+        """
         return self.watches.reflector(CAPI_MACHINES) if way_of(view).has_objects else None
 
     def _has_capi_machine(self, view: MachineView) -> bool:
@@ -159,7 +162,11 @@ class Triggers:
         return found.host if found is not None else ""
 
     def _capi_machine(self, view: MachineView) -> tuple[bool, bool]:
-        """Return whether the CAPI Machine exists, and whether it is gone or leaves without a drain."""
+        """Return two flags: whether the CAPI Machine is in use, and whether it is released.
+
+        It is released if its deletion was seen, or if it leaves without a drain. Any other one that exists is
+        in use.
+        """
         machines = self._capi_machines(view)
         meta = view.metadata
         if machines is None:
@@ -173,6 +180,7 @@ class Triggers:
     def _changed(
         self, stream: WatchSpec[Any], of: Key, old: Known[Any] | None, new: Known[Any] | None
     ) -> None:
+        """Enqueue the machines that a changed object of the management cluster affects."""
         namespace, name = of
         if stream == MACHINES:
             self._machine_changed(f"{namespace}/{name}", new)
@@ -194,6 +202,7 @@ class Triggers:
             self._loop.enqueue(self._by_provider.of((stream, namespace, name)))
 
     def _machine_changed(self, key: str, new: Known[MachineView] | None) -> None:
+        """Store the new view of a ScheduledMachine, update the indexes, and enqueue it. None: it is gone."""
         if new is None:
             self._forget(key)
             return

@@ -68,7 +68,7 @@ class ProviderController:
     """Publishes the `status` of every object of one provider kind. It never writes a spec.
 
     Args:
-        clock_trusted_from: a clock before this instant is wrong.
+        clock_trusted_from: if the clock shows an earlier instant than this, it is taken to be wrong.
         run_query: sends a query to Prometheus; None if no server is configured.
         workers: number of statuses that are written in parallel.
         resync: see `WorkerLoop`.
@@ -190,7 +190,10 @@ class ProviderController:
             self._loop.enqueue(self._known, Urgency.ROUTINE)
 
     def _logic_of_known(self, namespace: str, reference: ScheduleReference) -> Logic | None:
-        """Return the logic of another object of this kind. This cache is newer than the members' stream."""
+        """Return the parsed spec of another provider of this kind; None if it is missing or invalid.
+
+        It comes from the controller's own cache, which is newer than the stream of members.
+        """
         known = self._known.get(f"{namespace}/{reference.name}")
         return known.logic if known is not None and not isinstance(known.logic, InvalidSpec) else None
 
@@ -214,6 +217,7 @@ class ProviderController:
             self._members.spec_changed(*of)
 
     def _read(self, body: Object, before: _Known | None) -> _Known:
+        """Return what the cache keeps of a provider. Parse its spec only if its generation has changed."""
         found = body["metadata"]
         metadata = Metadata(
             name=str(found["name"]),
@@ -246,6 +250,7 @@ class ProviderController:
             return InvalidSpec("spec", type(error).__name__, f"it cannot be read: {error}")
 
     async def _publish(self, resource: Resource, key: str) -> Result:
+        """Reconcile one provider: write its status if that has changed, and return when to run again."""
         known = self._known[key]
         if self._members.pending(key):
             # The first answer requeues this object, but a failure to get it does not. So check again later.

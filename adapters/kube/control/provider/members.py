@@ -131,7 +131,7 @@ class MemberWatches:
         return list(above)
 
     def pending(self, key: str) -> bool:
-        """Return whether the first answer about a member is still missing."""
+        """Return whether a kind of member that this composite needs has not been listed yet."""
         return self._watches.pending_for(key)
 
     def of(self, namespace: str) -> Members:

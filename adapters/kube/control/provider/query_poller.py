@@ -40,7 +40,7 @@ class QueryPoller:
     """The queries of the providers of one kind, each repeated by a task of its own.
 
     Args:
-        run_query: None if no server is configured.
+        run_query: sends a query to Prometheus; None if no server is configured.
         on_result: called with the key of a provider after each attempt.
     """
 
@@ -90,6 +90,7 @@ class QueryPoller:
             await self._clock.sleep_until(now + next_delay(poll.query, history, JITTER.random()))
 
     async def _result(self, query: Query) -> QueryResult:
+        """Run a query once, and return its result. An error becomes a result, too."""
         if self._run_query is None:
             return without_server(query)
         try:

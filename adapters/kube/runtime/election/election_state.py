@@ -41,7 +41,7 @@ class Timing:
     Attributes:
         lease_duration: others take over when the Lease has not changed for so long.
         renew_deadline: the leader stops so long after it sent its last successful renewal.
-        retry_period: between renewals, and between tries to become leader.
+        retry_period: the time between two renewals, and between two tries to become leader.
     """
 
     lease_duration: float = 15.0
@@ -148,7 +148,7 @@ class Electing:
         return Write(self._claim(at), now)
 
     def seen(self, record: Record | None, now: float) -> None:
-        """Report the Lease as a read, a watch or the answer to a write has returned it.
+        """Report the Lease as a read, a watch or the response to a write has returned it.
 
         Args:
             record: the Lease; None if it does not exist. A version older than the latest one seen is ignored.
@@ -167,7 +167,10 @@ class Electing:
             self._changed(record, now)
 
     def answered(self, record: Record, now: float) -> None:
-        """Report the Lease of the last step's answer. Unlike events, it counts if versions went back."""
+        """Report the Lease from the response to our own request.
+
+        Unlike a watch event, it is accepted even if resource versions went back, as after a restore of etcd.
+        """
         went_back = older(record.version, self._newest_at_request)
         if went_back:
             self._newest = ""
@@ -177,7 +180,7 @@ class Electing:
             self._free_at = now + self._takeover_delay(record)
 
     def written(self, write: Write, record: Record, now: float) -> None:
-        """Report a successful write; `record` is the server's answer."""
+        """Report a successful write; `record` is the Lease in the response."""
         overtaken = self._overtaken
         self.answered(record, now)
         if overtaken:
@@ -188,7 +191,7 @@ class Electing:
         self.led = True
 
     def doubted(self) -> None:
-        """Report a write that met another version, or may have been applied: read before the next write."""
+        """Report a write that had a conflict or an unknown outcome. The next step is then a read."""
         self._known = False
 
     def unread(self, now: float) -> None:
@@ -203,6 +206,7 @@ class Electing:
         return Write(attrs.evolve(self.record, holder=""), now)
 
     def _claim(self, at: datetime) -> Record:
+        """Return the record that acquires or renews the Lease for this candidate."""
         before = self.record or Record()
         mine = before.holder == self.identity
         first = self.record is None
@@ -216,6 +220,7 @@ class Electing:
         )
 
     def _changed(self, record: Record, now: float) -> None:
+        """Store a changed Lease. If it is not ours, stop leading, and compute when it may be taken over."""
         self.record = record
         if record.holder == self.identity:
             self._free_at = _NEVER

@@ -44,9 +44,9 @@ class Elector:
     Args:
         gateway: operations that do not wait for other requests (`Gateway.unfenced`).
         clock: its `monotonic` should advance during a suspend, because others take over meanwhile.
-        identity: unique to this process.
-        namespace: of the Lease.
-        name: of the Lease.
+        identity: the holder's name in the Lease; unique to this process.
+        namespace: the namespace of the Lease.
+        name: the name of the Lease.
         timing: how long leadership lasts, and how often it is renewed.
     """
 
@@ -222,7 +222,10 @@ class Elector:
         return await self._gateway.create(LEASES, self._namespace, body)
 
     def _request_timeout(self) -> float:
-        """Return a request's timeout in seconds. After a dead connection, a second try must fit in."""
+        """Return the timeout for a request, in seconds.
+
+        It is at most half of `renew_deadline`, so that a second try fits in after a dead connection.
+        """
         half = self._electing.timing.renew_deadline / 2
         left = self._electing.leads_until - self._clock.monotonic()
         return min(half, left) if left > 0 else half
@@ -247,6 +250,7 @@ class Elector:
         self._fault = said
 
     def _lost(self) -> LeadershipLost:
+        """Return the error that says why this process does not lead."""
         record = self._electing.record
         deadline = self._electing.timing.renew_deadline
         if not self._electing.led:

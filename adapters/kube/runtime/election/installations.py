@@ -25,9 +25,9 @@ class OtherInstallations:
     Args:
         gateway: operations that do not wait for other requests (`Gateway.unfenced`).
         clock: measures for how long a Lease has not been renewed.
-        namespace: ours.
-        name: of the Leases.
-        timing: of our Lease.
+        namespace: the namespace of our own Lease.
+        name: the name that all these Leases have.
+        timing: the durations of our own Lease.
     """
 
     def __init__(
