@@ -209,7 +209,7 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
     finally:
         terminal.stop()
     wait_until(lambda: "leading" in journal(server), seconds=120, what="the service leads")
-    trial.type(*commands("upgrading.md", "A systemd service")[1:])
+    trial.type(*commands("installing.md", "Upgrade the service")[1:])
     wait_until(
         lambda: "leading" in journal(server).partition("Stopped ")[2], seconds=120, what="it leads again"
     )
@@ -243,7 +243,7 @@ def test_service_takes_over_and_leaves_nothing(trial: Trial, server: SystemdHost
 
     requests = [each for each in trial.plane.audit_events() if each["user"].get("username") == ACCOUNTS[0]]
     assert [each["requestURI"] for each in requests if each["responseStatus"]["code"] == 403] == []
-    trial.type(commands("trial.md", "End the trial")[1], *commands("uninstalling.md", "The systemd service"))
+    trial.type(commands("trial.md", "End the trial")[1], *commands("installing.md", "Remove the service"))
     assert (trial.left(), server.run("find", "/etc", "/opt", "-name", "*5spot*")) == ([], "")
 
 

@@ -116,14 +116,14 @@ def test_machines_outlive_upgrade_and_uninstall(
         shutil.copy(ROOT / CRD, tmp_path / CRD)
         # A namespace that was replaced by hand has no owner. The upgrade must not drop it from the release.
         plane.kubectl("annotate", "namespace", "5spot-node-agent", "meta.helm.sh/release-name-")
-        follow("upgrading.md", "With Helm")
+        follow("installing.md", "Upgrade with Helm")
         assert "Terminating" not in plane.kubectl("get", "namespace")
         wait_until(lambda: stores_priority(world), seconds=60, what="the new CRD is in force")
 
         # Without a kubelet, nothing else stops the processes of the deleted Deployments.
         world.controller.stop()
         world.provider.stop()
-        shell(commands("uninstalling.md", "With Helm")[0])
+        shell(commands("installing.md", "Remove with Helm")[0])
         assert world.get("5spot-system", "deployment") == []
         assert identities(world) == before
 
@@ -163,7 +163,7 @@ def test_takeover_upgrade_and_rollback(
     ):
         shell("helm upgrade 5spot-agent deploy/chart -n 5spot-system --reuse-values")
     values.write_text(values.read_text().replace(old, new))
-    follow("upgrading.md", "With Helm")
+    follow("installing.md", "Upgrade with Helm")
     assert images(plane) == {f"{IMAGE}:9.0.0@{new}"}
     shell("helm rollback 5spot -n 5spot-system && helm rollback 5spot-agent -n 5spot-system")
     assert images(plane) == {f"{IMAGE}:{VERSION}@{old}"}

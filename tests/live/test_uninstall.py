@@ -111,9 +111,9 @@ def test_page_uninstalls_both_ways_in_its_order(
         environment |= {"KUBECONFIG": str(plane.admin_kubeconfig), "HOME": str(tmp_path)}
         return output_of(*sections.bash("exec 2>&1", line), cwd=product.ROOT, env=environment)
 
-    def follow(heading: str) -> str:
+    def follow(heading: str, file: str = "uninstalling.md") -> str:
         """Run the commands of a section, and compare what they print with the page. `...` is any text."""
-        for example in "".join(sections.blocks("uninstalling.md", heading, "console")).split("$ ")[1:]:
+        for example in "".join(sections.blocks(file, heading, "console")).split("$ ")[1:]:
             line, _, shown = example.partition("\n")
             printed = shell(line)
             assert re.search(".*".join(map(re.escape, shown.split("..."))), printed, re.DOTALL), printed
@@ -136,7 +136,7 @@ def test_page_uninstalls_both_ways_in_its_order(
             assert names.CLOSED_TAINT in marks(world, "desk-7")
             follow(open_nodes)
             follow(check)
-        assert "deleted" in follow("With kustomize")
+        assert "deleted" in follow("Remove with kustomize", "installing.md")
         left = shell("kubectl get crd,namespace,clusterrole,clusterrolebinding,validatingadmissionpolicy")
         assert not re.search("5spot|unschedulable", left + marks(world, "desk-7") + marks(world, "desk-8"))
         for kind in KINDS:

@@ -1,4 +1,4 @@
-"""What a release adds survives a rollback to its predecessor, or the upgrade page has a step for it."""
+"""What a release adds survives a rollback to its predecessor, or the changelog has a step for it."""
 
 import asyncio
 import functools
@@ -41,8 +41,8 @@ HEADINGS = {
     "3cd6df6": ("../CHANGELOG.md", "Back to 0.1.0"),
     "16b439c": ("../CHANGELOG.md", "Back to 0.2.0"),
     "a92d013": ("../CHANGELOG.md", "Back to 0.3.0"),
-    "02f304d": ("upgrading.md", "Back to 0.4.0"),
-    "18803d0": ("upgrading.md", "Back to 0.5.0"),
+    "02f304d": ("../CHANGELOG.md", "Back to 0.4.0"),
+    "18803d0": ("../CHANGELOG.md", "Back to 0.5.0"),
 }
 """Page and heading of the steps that lead from the successor of a release back to it."""
 
