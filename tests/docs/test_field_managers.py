@@ -19,5 +19,5 @@ def test_manuals_kubectl_commands_outlast_flux():
         for command in (*commands(text), *re.findall("`(kubectl [^`]*)`", prose(text).replace("\n", " ")))
         if _WRITES.search(command)
     ]
-    assert {"reclaim.md", "runbook.md"} <= dict(writes).keys()
+    assert {"keeping-out.md", "runbook.md"} <= dict(writes).keys()
     assert [(page, command) for page, command in writes if not _LASTS.search(command)] == []
