@@ -30,7 +30,7 @@ def test_demo_runs_and_an_extra_can_be_added(install: str, tools: Path, tmp_path
     assert "floor-2/desk-7" in output_of("bash", "-c", SIMULATE, **shell)
     assert "EmergencyRemove" in output_of("bash", "-c", SANDBOX, **shell)
 
-    (calendar,) = (line for line in commands((ROOT / "docs/schedules.md").read_text()) if "--ics" in line)
+    (calendar,) = (it for it in commands((ROOT / "docs/schedules.md").read_text()) if "freeze.ics" in it)
     calendar = calendar.replace("2027", "2026")
     refused = subprocess.run(("bash", "-c", calendar), capture_output=True, text=True, check=False, **shell)
     (advice,) = re.findall("run: (.*)", refused.stderr)
