@@ -1,6 +1,6 @@
-"""Make docs/images/week.png again: `.venv/bin/python -m tests.cli.views.screenshot`.
+"""Make the pictures in docs/images again: `.venv/bin/python -m tests.cli.views.screenshot`.
 
-Debian's fonts-inter has its font.
+Debian's fonts-inter has their font.
 """
 
 import tempfile
@@ -11,9 +11,12 @@ from fivespot.core.names import OVERRIDE
 from tests.cli.running import ROOT, WEEK, run, written
 from tests.support.browser import chromium
 from tests.support.builders import Manifest
-from tests.support.desks import MONDAY, desks, nights, placed, reclaimed
+from tests.support.desks import MONDAY, desks, nights, placed, reclaimed, stored
+from tests.support.records import HOUR, LATE, LOST, WHOLE, record_of
 
 NOW = MONDAY + timedelta(days=1, hours=21)
+MORNING = MONDAY + timedelta(days=17, hours=7)
+IMAGES = ROOT / "docs" / "images"
 
 
 def bank() -> list[Manifest]:
@@ -36,6 +39,31 @@ def bank() -> list[Manifest]:
     ]
 
 
+def lab() -> list[Manifest]:
+    """An invented lab, an hour after a night. Some owners work late, and one host is off."""
+    last_nights = [
+        [],
+        [LATE, WHOLE, WHOLE, LATE],
+        [LOST, LOST],
+        [],
+        [LOST, WHOLE, WHOLE, WHOLE, WHOLE],
+        [LATE, LATE, WHOLE],
+    ]
+    schedule, *machines = stored([nights("19:00", "07:00", "UTC"), *desks(len(last_nights))], MORNING + HOUR)
+    for machine, last in zip(machines, last_nights, strict=True):
+        machine["status"]["record"] = record_of([WHOLE] * (18 - len(last)) + last, MORNING)
+    return placed("lab", [schedule, *machines])
+
+
+def history_page(folder: Path) -> Path:
+    """Write the page of `5spot history` for the lab."""
+    done = run("history", "-f", written(folder, *lab()), "-o", "html")
+    assert done.status == 0, done.err
+    page = folder / "history.html"
+    page.write_text(done.out, encoding="utf-8")
+    return page
+
+
 def page_of(folder: Path, documents: list[Manifest], *options: str | Path) -> Path:
     """Write the page of a simulated week."""
     done = run("simulate", written(folder, *documents), "-o", "html", *WEEK, *options)
@@ -48,4 +76,6 @@ def page_of(folder: Path, documents: list[Manifest], *options: str | Path) -> Pa
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as scratch, chromium() as browser:
         browser.open(page_of(Path(scratch), bank()), NOW)
-        browser.screenshot(ROOT / "docs" / "images" / "week.png")
+        browser.screenshot(IMAGES / "week.png")
+        browser.open(history_page(Path(scratch)), MORNING, (1120, 800), has_script=False)
+        browser.screenshot(IMAGES / "history.png")
