@@ -7,7 +7,7 @@ from typing import Final, NamedTuple
 
 import attrs
 
-from fivespot.adapters.telemetry.metrics import Sample, ScrapedGauge
+from fivespot.adapters.telemetry.metrics import Sample, State
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider, ScheduledMachineStatus
 from fivespot.core.api.reasons import ReasonSeverity
@@ -46,32 +46,32 @@ class FleetGauges:
     _namespaces: set[str] = attrs.field(factory=set)
     _judged: dict[str, _Judged] = attrs.field(factory=dict)
 
-    def states(self) -> tuple[ScrapedGauge, ...]:
+    def states(self) -> tuple[State, ...]:
         """Return the gauges."""
         return (
-            ScrapedGauge("machines_by_phase", "Number of machines, by phase.", ("phase",), self._by_phase),
-            ScrapedGauge("machines_active", "Number of machines that are ready.",
+            State("machines_by_phase", "Number of machines, by phase.", ("phase",), self._by_phase),
+            State("machines_active", "Number of machines that are ready.",
                   (), lambda: [Sample((), len(self._having(_is_ready)))]),
-            ScrapedGauge("machines_lent", "Number of machines that are ready. Only the leader reports it.",
+            State("machines_lent", "Number of machines that are ready. Only the leader reports it.",
                   ("namespace",),
                   lambda: self._by_namespace(self._having(_is_ready)) if self.leading else ()),
-            ScrapedGauge("machines_waiting_for_owner",
+            State("machines_waiting_for_owner",
                   "Number of closed Nodes that only their owners keep closed.",
                   ("namespace",), lambda: self._by_namespace(self._having(_waits_for_owner))),
-            ScrapedGauge("machines_not_joining", "Number of hosts that are wanted, and fail to join.",
+            State("machines_not_joining", "Number of hosts that are wanted, and fail to join.",
                   ("namespace",), lambda: self._by_namespace(self._troubled_by(_fails_to_join))),
-            ScrapedGauge("machines_drain_blocked", "Number of machines whose pods do not leave.",
+            State("machines_drain_blocked", "Number of machines whose pods do not leave.",
                   ("namespace",), lambda: self._by_namespace(self._troubled_by(_is_blocked))),
-            ScrapedGauge("machines_out_of_reach", "Number of lent hosts whose Node is out of reach.",
+            State("machines_out_of_reach", "Number of lent hosts whose Node is out of reach.",
                   ("namespace",), lambda: self._by_namespace(self._having(_is_out_of_reach))),
-            ScrapedGauge("machine_faults", "Number of machines with a condition that makes AsWanted False.",
+            State("machine_faults", "Number of machines with a condition that makes AsWanted False.",
                   ("namespace", "condition", "reason"), self._faults),
-            ScrapedGauge("machines_lent_too_long", "Number of hosts that should be back, and are not.",
+            State("machines_lent_too_long", "Number of hosts that should be back, and are not.",
                   (), lambda: [Sample((), self._late())]),
-            ScrapedGauge("machines_agent_not_ready",
+            State("machines_agent_not_ready",
                   "Number of lent or waiting hosts whose node agent is missing, silent, or outdated.",
                   (), lambda: [Sample((), len(self._troubled_by(_lacks_agent)))]),
-            ScrapedGauge("held_verdicts", "Number of machines whose provider cannot be read now.",
+            State("held_verdicts", "Number of machines whose provider cannot be read now.",
                   (), lambda: [Sample((), sum(map(_is_held, self._machines.values())))]),
         )  # fmt: skip
 

@@ -45,7 +45,7 @@ class Sample:
 
 
 @attrs.frozen
-class ScrapedGauge:
+class State:
     """A gauge that is read at each scrape.
 
     Attributes:
@@ -62,7 +62,7 @@ class ScrapedGauge:
 
 
 class _States(Collector):
-    def __init__(self, states: Iterable[ScrapedGauge]) -> None:
+    def __init__(self, states: Iterable[State]) -> None:
         self._states = tuple(states)
 
     def collect(self) -> Iterator[Metric]:
@@ -165,10 +165,10 @@ class Metrics:
             "events_dropped",
             "Events that were dropped: the queue was full, or they still waited 2 seconds after SIGTERM.",
         )
-        self._parts: dict[str, dict[str, ScrapedGauge]] = {}
+        self._parts: dict[str, dict[str, State]] = {}
         self._queues: dict[str, Callable[[], int]] = {}
         self.watch_state(
-            ScrapedGauge("queue_depth", "Number of keys that wait for a worker.", ("queue",), self._depths),
+            State("queue_depth", "Number of keys that wait for a worker.", ("queue",), self._depths),
         )
         self._expected: set[tuple[str, str]] = set()
         start_at_zero(self._requests, label_values.VERBS, label_values.CODES)
@@ -198,7 +198,7 @@ class Metrics:
         """Start the counters of a kind's watch streams."""
         start_at_zero(self._restarts, [kind], label_values.WATCH_ENDS)
 
-    def watch_state(self, *states: ScrapedGauge) -> None:
+    def watch_state(self, *states: State) -> None:
         """Add gauges that are read at each scrape."""
         self.registry.register(_States(states))
 
@@ -211,10 +211,10 @@ class Metrics:
         """Show when the calendars of a provider kind end. All kinds share one gauge."""
         text = "When the calendar of a schedule ends, in Unix seconds."
         self.watch_part(
-            kind, ScrapedGauge("calendar_end_timestamp_seconds", text, ("kind", "namespace", "name"), ends)
+            kind, State("calendar_end_timestamp_seconds", text, ("kind", "namespace", "name"), ends)
         )
 
-    def watch_part(self, part: str, state: ScrapedGauge) -> None:
+    def watch_part(self, part: str, state: State) -> None:
         """Add the samples of one part of the process to a gauge that several parts share."""
         parts = self._parts.setdefault(state.name, {})
         if not parts:

@@ -143,7 +143,7 @@ def test_removal_happens_once_although_the_clock_is_set(step: float) -> None:
             await here.until_phase("Inactive")
             assert here.way.lent() == []
             assert here.way.returns() == [DESK]
-            assert sum(e.request.verb == "delete" and e.done for e in here.management.writes) <= 1
+            assert sum(e.asked.verb == "delete" and e.done for e in here.management.writes) <= 1
 
     run(scenario())
 

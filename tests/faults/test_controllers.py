@@ -236,7 +236,7 @@ def test_kubeconfig_renewal_does_not_interrupt_a_drain() -> None:
 
 def renewed(child: FakeApi) -> bool:
     """Whether a second stream follows the Nodes, and the first has ended."""
-    asked_for = sum((e.request.verb, e.request.resource) == ("watch", "nodes") for e in child.audit)
+    asked_for = sum((e.asked.verb, e.asked.resource) == ("watch", "nodes") for e in child.audit)
     return asked_for == 2 and sum(what.resource == "nodes" for what in child.streams) == 1
 
 
@@ -319,7 +319,7 @@ def test_forbidden_create_is_reported_and_repeated() -> None:
             here.add_machine()
             await here.rest(600)
             refused = [e for e in here.management.audit if e.code == 403]
-            dry_runs = [e for e in refused if e.request.verb == "dry-run"]
+            dry_runs = [e for e in refused if e.asked.verb == "dry-run"]
             assert 5 <= len(refused) - len(dry_runs) <= 20
             assert 2 <= len(dry_runs) <= 7
             said = str(here.machine()["status"])

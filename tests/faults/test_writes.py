@@ -132,7 +132,7 @@ def test_object_created_with_a_lost_response_is_ours(label: str) -> None:
             here.add_machine()
 
             await here.until(lambda: bool((here.machine().get("status") or {}).get("machineRef")))
-            assert [e.code for e in here.management.audit if e.request.verb == "create"].count(409) == 1
+            assert [e.code for e in here.management.audit if e.asked.verb == "create"].count(409) == 1
             told.set()
             here.others.adopts = True
             here.others.look_again()

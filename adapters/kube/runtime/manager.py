@@ -18,7 +18,7 @@ from fivespot.adapters.kube.runtime.election.election_state import Timing
 from fivespot.adapters.kube.runtime.election.elector import Elector
 from fivespot.adapters.kube.runtime.election.installations import OtherInstallations
 from fivespot.adapters.telemetry.health import Check
-from fivespot.adapters.telemetry.metrics import Metrics, Sample, ScrapedGauge
+from fivespot.adapters.telemetry.metrics import Metrics, Sample, State
 from fivespot.core.ports import Clock
 from fivespot.core.zones import tzdata_version
 
@@ -149,13 +149,11 @@ def _describe(process: Process, component: str, elector: Elector | None) -> None
 
     text = "1 if this process leads its component."
     metrics = process.metrics
-    metrics.watch_part(
-        component, ScrapedGauge("component_leader", text, ("component",), lambda: leads(component))
-    )
+    metrics.watch_part(component, State("component_leader", text, ("component",), lambda: leads(component)))
     if process.is_main:
         metrics.info("controller", "This process.", {"version": VERSION, "instance_id": process.identity})
         metrics.info("tzdata", "The time zone data in use.", {"version": tzdata_version()})
-        metrics.watch_state(ScrapedGauge("is_leader", "1 if this process leads.", (), leads))
+        metrics.watch_state(State("is_leader", "1 if this process leads.", (), leads))
 
 
 def _elector(process: Process, election: Election, default_name: str) -> Elector:

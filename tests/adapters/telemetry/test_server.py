@@ -9,7 +9,7 @@ import httpx
 import pytest
 
 from fivespot.adapters.telemetry.health import Check
-from fivespot.adapters.telemetry.metrics import Metrics, Sample, ScrapedGauge
+from fivespot.adapters.telemetry.metrics import Metrics, Sample, State
 from fivespot.adapters.telemetry.server import PortInUse, serving
 
 WELL = [Check("api"), Check("watch Node")]
@@ -145,7 +145,7 @@ def test_counters_begin_at_zero() -> None:
 
 def test_state_metric_is_read_at_each_scrape() -> None:
     metrics, found = Metrics(), [Sample(("a",), 1)]
-    metrics.watch_state(ScrapedGauge("things", "Things.", ("name",), lambda: found))
+    metrics.watch_state(State("things", "Things.", ("name",), lambda: found))
     assert metrics.registry.get_sample_value("fivespot_things", {"name": "a"}) == 1
     found[:] = [Sample(("b",), 2)]
     assert metrics.registry.get_sample_value("fivespot_things", {"name": "a"}) is None

@@ -42,11 +42,11 @@ def test_every_request_is_written_down() -> None:
             await gateway.list(PODS)
             found = [
                 (
-                    e.request.verb,
-                    e.request.resource,
-                    e.request.namespace,
-                    e.request.name,
-                    e.request.subresource,
+                    e.asked.verb,
+                    e.asked.resource,
+                    e.asked.namespace,
+                    e.asked.name,
+                    e.asked.subresource,
                     e.code,
                     e.done,
                 )

@@ -22,7 +22,7 @@ from fivespot.adapters.kube.runtime.rewrites import Rewrites
 from fivespot.adapters.kube.runtime.watch_state import Key
 from fivespot.adapters.kube.runtime.watches import Watches, WatchSpec
 from fivespot.adapters.telemetry.health import Check
-from fivespot.adapters.telemetry.metrics import Metrics, Sample, ScrapedGauge
+from fivespot.adapters.telemetry.metrics import Metrics, Sample, State
 from fivespot.core.api.codec import encode
 from fivespot.core.api.common import Metadata
 from fivespot.core.api.machine_spec import ScheduleReference
@@ -131,9 +131,7 @@ class ProviderController:
             f"{name}_transitions", "Changes of the provider's answer.", "namespace", "name"
         )
         self._metrics.watch_state(
-            ScrapedGauge(
-                f"{name}_active", "1 if the provider is active.", ("namespace", "name"), self._active
-            ),
+            State(f"{name}_active", "1 if the provider is active.", ("namespace", "name"), self._active),
         )
         self._metrics.watch_calendars(kind.name, self._ends)
 
