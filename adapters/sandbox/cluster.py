@@ -116,7 +116,7 @@ async def run_stand_ins(
     """
     kubelets = Kubelets(gateway, clock, join=delays.join.total_seconds())
     for name in owners:
-        kubelets.keep_on(name)
+        kubelets.mark_running(name)
     machines = ClusterApi(
         gateway,
         gateway,

@@ -47,7 +47,7 @@ class Kubelets(Worker):
         with contextlib.suppress(AlreadyExists):
             await self._child.create(NODES, None, node)
 
-    def keep_on(self, name: str) -> None:
+    def mark_running(self, name: str) -> None:
         """Run the kubelet of a plain Node. Call this before `run`."""
         self._ready_at[name] = self._clock.monotonic()
 

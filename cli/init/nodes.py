@@ -19,7 +19,7 @@ from fivespot.core.text import counted, warning
 from fivespot.core.tools.inventory.addition import addition
 from fivespot.core.tools.inventory.choice import chosen
 from fivespot.core.tools.inventory.existing import Existing, Output, host_of, stored_machines
-from fivespot.core.tools.inventory.labels import without_own_labels
+from fivespot.core.tools.inventory.labels import without_host_metadata
 from fivespot.core.tools.inventory.node_notes import consent_notes, drain_notes, system_notes
 from fivespot.core.tools.inventory.nodes import lendable, node_manifests, with_node_labels
 from fivespot.core.tools.inventory.reclaim import plain_node_notes, waits_for_owner
@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 def print_machines(options: InitOptions, cluster: ClusterAccess, texts: Sequence[str]) -> None:
     """Print the manifests for the Nodes of `--nodes`, and on standard error what to do next."""
     require_agent(options.pattern, has_programs=False, give="--program NAME")
-    pattern, of_labels = without_own_labels(options.pattern, (), (), options.labels)
+    pattern, of_labels = without_host_metadata(options.pattern, (), (), options.labels)
     unprotected = warning("these hosts stay lent while their owners work; add --program NAME or --on-unlock")
     notes = [
         *options.notes,

@@ -23,7 +23,7 @@ from fivespot.core.tools.inventory.columns import (
 )
 from fivespot.core.tools.inventory.existing import Manifest, Output, host_of
 from fivespot.core.tools.inventory.headings import column_notes
-from fivespot.core.tools.inventory.labels import inherited_columns, without_own_labels
+from fivespot.core.tools.inventory.labels import inherited_columns, without_host_metadata
 from fivespot.core.tools.inventory.manifests import manifests_of, node_problems
 from fivespot.core.tools.inventory.node_notes import consent_notes, drain_notes, unchecked_notes
 from fivespot.core.tools.inventory.nodes import with_node_labels
@@ -111,7 +111,7 @@ def _manifests(
     rows = sheet.rows
     notes = [] if pattern.is_plain else _memory_notes(pattern)
     if like is not None:
-        pattern, label_notes = without_own_labels(pattern, rows, labels, options.labels)
+        pattern, label_notes = without_host_metadata(pattern, rows, labels, options.labels)
         notes += label_notes if pattern.is_plain else label_notes + _copy_notes(pattern)
     notes += column_notes(sheet, labels)
     has_programs = "programs" in filled_columns(rows)

@@ -107,7 +107,7 @@ class View:
         told = [*[""] * lines, *self.told][-lines:]
         return Group(
             Text.assemble(("5-Spot sandbox  ", "bold"), (shown, "bold cyan"), f"  {rate}"),
-            _Shortened(_totals(machines, visible)),
+            _Shortened(_summary_line(machines, visible)),
             self._table(rows, first, now, width, _names([key for key, _ in machines], width // 3)),
             "",
             *(_Shortened(Text(one_line(line), style="dim")) for line in told),
@@ -190,7 +190,7 @@ def _why(item: Object) -> Text:
     return Text.assemble((f"{fault}: " if fault else "", "red"), message)
 
 
-def _totals(machines: Sequence[tuple[Key, Object]], rows: str) -> Text:
+def _summary_line(machines: Sequence[tuple[Key, Object]], rows: str) -> Text:
     phases = Counter(part(item, "status").get("phase") or "new" for _, item in machines)
     broken = sum(bool(_provider_fault(item)) for _, item in machines)
     return Text.assemble(

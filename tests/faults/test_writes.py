@@ -217,7 +217,7 @@ def test_renewal_with_a_lost_response_keeps_leadership(effect: RequestEffect) ->
             )
             running = asyncio.ensure_future(elector.run())
             async with clock.passing(0.05):
-                await elector.won()
+                await elector.wait_to_lead()
                 renewed = [server.faults.add(effect, verb="update", resource="leases") for _ in range(3)]
                 for rule in renewed:
                     await rule.hit()

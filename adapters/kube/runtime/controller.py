@@ -161,7 +161,7 @@ class WorkerLoop:
         A key that is now less urgent than `least` is left to other workers.
         """
         # The last step may have done the urgent part.
-        self._queue.lower(key, self._urgency(key))
+        self._queue.lower_urgency(key, self._urgency(key))
         return self._queue.again(key, least)
 
     async def _attempt(self, reconcile: Reconcile, key: str, least: Urgency) -> Result:

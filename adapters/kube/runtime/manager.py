@@ -33,8 +33,8 @@ FINISH_SECONDS = 5.0
 class Controller(Protocol):
     """A controller that acts only while this process leads."""
 
-    async def run(self, won: Callable[[], Awaitable[object]]) -> None:
-        """Fill the caches, await `won()`, and reconcile until `stop` is called."""
+    async def run(self, wait_to_lead: Callable[[], Awaitable[object]]) -> None:
+        """Fill the caches, await `wait_to_lead()`, and reconcile until `stop` is called."""
 
     def stop(self) -> None:
         """Start no more reconciles. `run` returns when those in flight have finished."""
@@ -115,8 +115,8 @@ async def lead(
     elector = _elector(process, election, default_name) if election.enabled else None
     _describe(process, component, elector)
     process.controllers += controllers
-    won, elected = _election_steps(process, election, default_name, elector)
-    work = asyncio.ensure_future(_run_all(controllers, won))
+    wait_to_lead, elected = _election_steps(process, election, default_name, elector)
+    work = asyncio.ensure_future(_run_all(controllers, wait_to_lead))
     electing = asyncio.ensure_future(elected())
     stopping = asyncio.ensure_future(process.stop.wait())
     try:
@@ -189,9 +189,9 @@ def _election_steps(
 
     standing = asyncio.Event()
 
-    async def won() -> object:
+    async def wait_to_lead() -> object:
         standing.set()
-        led_until = await elector.won()
+        led_until = await elector.wait_to_lead()
         await others.refuse_second()
         return led_until
 
@@ -201,13 +201,13 @@ def _election_steps(
         await others.stand_by()
         await elector.run()
 
-    return won, elected
+    return wait_to_lead, elected
 
 
-async def _run_all(controllers: Sequence[Controller], won: Callable[[], Awaitable[object]]) -> None:
+async def _run_all(controllers: Sequence[Controller], wait_to_lead: Callable[[], Awaitable[object]]) -> None:
     async with asyncio.TaskGroup() as group:
         for controller in controllers:
-            group.create_task(controller.run(won))
+            group.create_task(controller.run(wait_to_lead))
 
 
 async def no_election() -> None:

@@ -159,7 +159,7 @@ class Queue(Generic[K]):
         """Whether a key that is being processed will run once more."""
         return key in self._dirty
 
-    def lower(self, key: K, urgency: Urgency) -> None:
+    def lower_urgency(self, key: K, urgency: Urgency) -> None:
         """Make a dirty key at most this urgent: the urgent part of its work is done."""
         if key in self._dirty:
             self._dirty[key] = max(self._dirty[key], urgency)

@@ -59,7 +59,7 @@ class Reflector(Generic[V]):
         resource: what to list and watch.
         clock: times the pauses between requests, and `age`.
         read: returns what the cache keeps of an object (`watch_state.whole`: all of it).
-        tokens: returns the tokens by which `by_token` finds an object.
+        tokens: returns the tokens by which `by_index` finds an object.
         namespace: one namespace; None for all.
         label_selector: such as `app=web`.
         field_selector: such as `metadata.name=web`.
@@ -155,9 +155,9 @@ class Reflector(Generic[V]):
         """Return the cache; while the kind is not served, the cache as it was before. Do not modify it."""
         return self._state.objects if self.served else self._before_unserved
 
-    def by_token(self, token: str) -> list[V]:
+    def by_index(self, token: str) -> list[V]:
         """Return the cached values of the objects with a token."""
-        return self._state.by_token(token)
+        return self._state.by_index(token)
 
     def feed(self, item: Object) -> None:
         """Put the response to our own write into the cache, unless the watch has delivered a later one.

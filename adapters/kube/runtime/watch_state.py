@@ -159,7 +159,7 @@ class Watching(Generic[V]):
             self._by_token.put(change.key, self._tokens(change.new) if change.new is not None else ())
         return changes
 
-    def by_token(self, token: str) -> list[V]:
+    def by_index(self, token: str) -> list[V]:
         """Return the cached values of the objects with a token."""
         return [self.objects[key] for key in self._by_token.of(token)]
 

@@ -125,9 +125,9 @@ class WorkQueue(Generic[K]):
         """Whether a key was added again while a worker is processing it."""
         return self._queue.dirty(key)
 
-    def lower(self, key: K, urgency: Urgency) -> None:
+    def lower_urgency(self, key: K, urgency: Urgency) -> None:
         """Make a key at most this urgent if it was added again while a worker is processing it."""
-        self._queue.lower(key, urgency)
+        self._queue.lower_urgency(key, urgency)
 
     def again(self, key: K, least: Urgency = Urgency.ROUTINE) -> bool:
         """Whether the worker has to rerun its key at once: it was added again, and no more urgent key waits.

@@ -60,7 +60,7 @@ def inherited_columns(pattern: FleetPattern, rows: Sequence[SheetRow]) -> list[s
     return sorted(name for name in filled if label_key(name) in keys)
 
 
-def without_own_labels(
+def without_host_metadata(
     pattern: FleetPattern, rows: Sequence[SheetRow], label_columns: Sequence[str], keys: Collection[str]
 ) -> tuple[FleetPattern, list[str]]:
     """Return the pattern without the labels that describe only its own host, and notes on what is copied.

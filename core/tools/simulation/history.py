@@ -216,7 +216,7 @@ class History:
             settled: whether only the next answer can change the machine.
             until: when the provider gives its next answer; None if unknown.
         """
-        self._close(fake, settled=settled)
+        self._end_episode(fake, settled=settled)
         self.begun = now
         self.turn = (self.turn[1], active)
         self._steps = []
@@ -229,7 +229,7 @@ class History:
         self._repeats, self._steps = habit, list(habit.episode)
         return habit.fake
 
-    def _close(self, fake: FakeCluster, *, settled: bool) -> None:
+    def _end_episode(self, fake: FakeCluster, *, settled: bool) -> None:
         """Store the episode that ends, and update the cached reaction to the answer that began it."""
         episode = tuple(self._steps)
         habit = self._repeats or self._habits.get(self.turn)

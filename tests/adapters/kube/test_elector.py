@@ -88,7 +88,7 @@ def test_elector_takes_and_renews_the_lease() -> None:
         async with scene() as it:
             elector = it.elector()
             it.running(elector)
-            await elector.won()
+            await elector.wait_to_lead()
             assert elector.leads()
             assert elector.left() == 10.0
             spec = it.leases.writes[0]["spec"]
@@ -128,9 +128,9 @@ def test_standby_takes_a_released_lease_at_once() -> None:
         async with scene() as it:
             first, second = it.elector("a"), it.elector("b")
             running = it.running(first)
-            await first.won()
+            await first.wait_to_lead()
             it.running(second)
-            waiting = asyncio.create_task(second.won())
+            waiting = asyncio.create_task(second.wait_to_lead())
             await until(lambda: any(request.query.get("watch") for request in it.server.requests[-1:]))
             running.cancel()
             await asyncio.gather(running, return_exceptions=True)
@@ -151,7 +151,7 @@ def test_standby_takes_over_only_after_the_lease_duration() -> None:
             it.leases.held_by("dead")
             elector = it.elector()
             it.running(elector)
-            waiting = asyncio.create_task(elector.won())
+            waiting = asyncio.create_task(elector.wait_to_lead())
             await it.pass_time(14.5)
             assert not elector.leads()
             assert it.leases.writes == []
@@ -167,7 +167,7 @@ def test_another_holder_ends_leadership_and_is_named() -> None:
         async with scene() as it:
             elector = it.elector()
             running = it.running(elector)
-            await elector.won()
+            await elector.wait_to_lead()
             await until(lambda: any(request.query.get("watch") for request in it.server.requests))
             it.leases.held_by("intruder")
             with pytest.raises(
@@ -186,7 +186,7 @@ def test_failing_renewals_end_leadership_at_the_deadline() -> None:
         async with scene() as it:
             elector = it.elector()
             running = it.running(elector)
-            await elector.won()
+            await elector.wait_to_lead()
 
             async def broken(request: Request, reply: Reply) -> bool:
                 if request.method != "PUT":
@@ -210,7 +210,7 @@ def test_renewal_without_a_response_is_read_again() -> None:
         async with scene() as it:
             elector = it.elector()
             it.running(elector)
-            await elector.won()
+            await elector.wait_to_lead()
             cuts = 0
 
             async def cut(request: Request, reply: Reply) -> bool:
@@ -238,7 +238,7 @@ def test_silent_server_is_asked_again_before_the_deadline() -> None:
         async with scene() as it:
             elector = it.elector(timing=Timing(lease_duration=6, renew_deadline=4, retry_period=0.2))
             it.running(elector)
-            await elector.won()
+            await elector.wait_to_lead()
             silent = asyncio.Event()
 
             async def dead(request: Request, reply: Reply) -> bool:
@@ -271,7 +271,7 @@ def test_missing_namespace_ends_the_elector_with_the_remedy() -> None:
             it.leases.before = missing
             elector = it.elector()
             running = it.running(elector)
-            waiting = asyncio.create_task(elector.won())
+            waiting = asyncio.create_task(elector.wait_to_lead())
             with pytest.raises(LeaseNamespaceMissing, match="create the namespace, or name another"):
                 await running
             waiting.cancel()
@@ -293,7 +293,7 @@ def test_missing_permission_is_logged_once_and_can_be_granted(caplog: pytest.Log
             it.leases.before = forbidden
             elector = it.elector()
             it.running(elector)
-            waiting = asyncio.create_task(elector.won())
+            waiting = asyncio.create_task(elector.wait_to_lead())
             await it.pass_time(8)
             assert not elector.leads()
             warned = [
@@ -312,7 +312,7 @@ def test_lease_is_released_after_an_unanswered_renewal() -> None:
         async with scene() as it:
             elector = it.elector()
             running = it.running(elector)
-            await elector.won()
+            await elector.wait_to_lead()
             running.cancel()
             await asyncio.gather(running, return_exceptions=True)
             it.leases.held_by("a")
@@ -328,7 +328,7 @@ def test_lease_of_others_is_not_released() -> None:
         async with scene() as it:
             elector = it.elector()
             running = it.running(elector)
-            await elector.won()
+            await elector.wait_to_lead()
             running.cancel()
             await asyncio.gather(running, return_exceptions=True)
             it.leases.held_by("b")
@@ -350,7 +350,7 @@ def test_fence_refuses_writes_but_not_reads_or_the_lease() -> None:
             assert it.server.requests == [], "nothing was sent"
             await it.gateway.list(LEASES, NAMESPACE)
             it.running(elector)
-            await elector.won()
+            await elector.wait_to_lead()
 
     run(scenario())
 

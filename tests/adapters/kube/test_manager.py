@@ -27,10 +27,10 @@ class Work:
         self.finished = asyncio.Event()
         self.cancelled = False
 
-    async def run(self, won: Callable[[], Awaitable[object]]) -> None:
+    async def run(self, wait_to_lead: Callable[[], Awaitable[object]]) -> None:
         try:
             self.standing.set()
-            await won()
+            await wait_to_lead()
             self.working.set()
             await self.stopped.wait()
             await self.finished.wait()

@@ -85,7 +85,7 @@ def test_lowered_key_waits_for_more_urgent_keys() -> None:
     queue.take(0)
     queue.add("a", Urgency.NOW)
     queue.add("b", Urgency.NOW)
-    queue.lower("a", Urgency.REMOVAL)
+    queue.lower_urgency("a", Urgency.REMOVAL)
     assert not queue.again("a")
     queue.done("a")
     assert drained(queue) == ["b", "a"]

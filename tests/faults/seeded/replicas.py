@@ -86,7 +86,7 @@ class Replica:
                 gateway, here.clock, allow_local_child=True, metrics=self.metrics, resync=None
             )
             electing = asyncio.ensure_future(elector.run())
-            working = asyncio.ensure_future(self._controller.run(elector.won))
+            working = asyncio.ensure_future(self._controller.run(elector.wait_to_lead))
             try:
                 await asyncio.wait([electing, working], return_when=asyncio.FIRST_COMPLETED)
                 orderly = working.done() and not working.exception()

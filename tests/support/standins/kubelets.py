@@ -34,7 +34,7 @@ class BeatingKubelets(Kubelets):
         """Run the kubelet of a Node, or of a pod."""
         meta = body["metadata"]
         if resource == NODES and ALWAYS_ON in (meta.get("labels") or {}):
-            self.keep_on(meta["name"])
+            self.mark_running(meta["name"])
         await super().reconcile(resource, body)
 
     async def _beat(self) -> None:

@@ -48,7 +48,7 @@ class Child:
         """Return the cached Nodes that have one of these tokens."""
         if (nodes := self.nodes) is None:
             return []
-        return [view.value for token in tokens for view in nodes.by_token(token) if isinstance(view, Present)]
+        return [view.value for token in tokens for view in nodes.by_index(token) if isinstance(view, Present)]
 
     @property
     def silence(self) -> ApiError | None:

@@ -16,7 +16,7 @@ from fivespot.adapters.kube.control.machine.observe import CacheObserver
 from fivespot.adapters.kube.control.machine.perform import KubePerformer
 from fivespot.adapters.kube.control.machine.slots import Slots
 from fivespot.adapters.kube.control.machine.status import KubeStatusWriter
-from fivespot.adapters.kube.control.machine.triggers import Triggers
+from fivespot.adapters.kube.control.machine.watch_router import WatchRouter
 from fivespot.adapters.kube.control.streams import CAPI_MACHINES, CLUSTERS, MACHINES, machines_stream
 from fivespot.adapters.kube.runtime.controller import RESYNC, WorkerLoop
 from fivespot.adapters.telemetry.fleet import FleetGauges
@@ -100,7 +100,7 @@ class MachineController:
         self._slots = Slots(caps or {}, policy, clock, lambda key: self._loop.enqueue([key]))
         self._dry_runs = LaterDryRuns(clock, self._loop.quiet)
         self._reports = LaterReports(clock, self._loop.enqueue)
-        self._triggers = Triggers(
+        self._router = WatchRouter(
             gateway,
             clock,
             self._metrics,
@@ -110,15 +110,15 @@ class MachineController:
             memory=self._memory,
             allow_local_child=allow_local_child,
         )
-        self._watches = self._triggers.watches
-        self._children = self._triggers.children
+        self._watches = self._router.watches
+        self._children = self._router.children
         self._gauges = FleetGauges(self._views, self._memory, clock)
         self._metrics.watch_state(*self._gauges.states())
 
-    async def run(self, won: Callable[[], Awaitable[object]]) -> None:
-        """Start the watches, wait until `won()` returns, then reconcile until `stop` is called.
+    async def run(self, wait_to_lead: Callable[[], Awaitable[object]]) -> None:
+        """Start the watches, await `wait_to_lead()`, then reconcile until `stop` is called.
 
-        If `won()` returns an instant, it is the previous leader's last renewal of the Lease. The records
+        An instant that it returns is the previous leader's last renewal of the Lease. The records
         count the time since then as unknown.
 
         Raises:
@@ -138,18 +138,18 @@ class MachineController:
         async def check_spec(key: str) -> None:
             if key in self._views and key in self._memory:
                 await ordinary.check_spec(self._views[key], self._memory[key])
-                self._loop.enqueue([key], self._triggers.urgency(key, changed=False))
+                self._loop.enqueue([key], self._router.urgency(key, changed=False))
 
         self._watches.want("controller", [self._machines])
         try:
-            ended = await won()
+            ended = await wait_to_lead()
             recording = Recording(self._keeps_records, ended if isinstance(ended, datetime) else None)
             ordinary, reserved = (self._reconciler(resource, recording, urgent=it) for it in (False, True))
             self._gauges.leading = True
             self._watches.forget_deletions()
             # Now leader: requeue all cached machines, at a lower priority than machines that change now.
             for key in self._views:
-                self._loop.enqueue([key], self._triggers.urgency(key, changed=False))
+                self._loop.enqueue([key], self._router.urgency(key, changed=False))
             await self._loop.run(
                 reconcile,
                 self._slots.run,
@@ -183,14 +183,14 @@ class MachineController:
             due = memory.stops_work
         else:
             # Only an estimate, which must miss nothing: `stop_work` decides.
-            node = self._triggers.node_of(view) if view.intent.reclaim_enabled else None
-            asked = owner_waits(self._triggers.hosts.with_kill_switch(view), node)
+            node = self._router.node_of(view) if view.intent.reclaim_enabled else None
+            asked = owner_waits(self._router.hosts.with_kill_switch(view), node)
             due = must_leave_now(view.status, asked=asked)
         if due:
             self._stopping.enqueue([key])
 
     def _urgency(self, key: str) -> Urgency:
-        return self._triggers.urgency(key)
+        return self._router.urgency(key)
 
     def _reconciler(self, resource: Resource, recording: Recording, *, urgent: bool) -> Reconciler:
         gateway = self._gateway
@@ -202,7 +202,7 @@ class MachineController:
                 children=self._children,
                 live=LiveReads(gateway, self._watches, self._children, clock, urgent=urgent),
                 clock=clock,
-                same_host=self._triggers.hosts.other,
+                same_host=self._router.hosts.other,
             ),
             performer=KubePerformer(gateway, self._watches, self._children, resource, metrics, urgent=urgent),
             writer=KubeStatusWriter(
@@ -210,11 +210,11 @@ class MachineController:
                 clock,
                 metrics,
                 resource=resource,
-                triggers=self._triggers,
+                router=self._router,
                 events=self._loop.events,
                 urgent=urgent,
             ),
-            hosts=self._triggers.hosts,
+            hosts=self._router.hosts,
             slots=self._slots,
             clock=clock,
             policy=self._policy,

@@ -95,7 +95,7 @@ class CacheObserver:
         named = child.matching(*names_of(machine.metadata)) if isinstance(child, Child) else ()
 
         def claimed(seen: NodeView | None) -> bool:
-            return seen is not None and machines is not None and bool(machines.by_token(seen.provider_id))
+            return seen is not None and machines is not None and bool(machines.by_index(seen.provider_id))
 
         return Observation(
             machine=machine,
@@ -148,7 +148,7 @@ class CacheObserver:
             if isinstance(cache, Unknown):
                 return cache
             for host in {machine.host, ours.host if ours is not None else ""}:
-                found += cache.by_token(host)
+                found += cache.by_index(host)
         views = filter(None, map(value_of, found))
         near = [view for view in views if view.metadata.namespace == machine.metadata.namespace]
         return Present(tuple(sorted(near, key=lambda view: view.metadata.name)))

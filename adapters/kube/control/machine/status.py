@@ -9,7 +9,7 @@ import attrs
 from fivespot.adapters.kube.client.errors import Conflict, Invalid, NotFound
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
-from fivespot.adapters.kube.control.machine.triggers import Triggers
+from fivespot.adapters.kube.control.machine.watch_router import WatchRouter
 from fivespot.adapters.kube.control.streams import MACHINES
 from fivespot.adapters.kube.runtime.recorder import EventRecorder
 from fivespot.adapters.kube.runtime.watch_state import version_of
@@ -38,7 +38,7 @@ class KubeStatusWriter:
     _clock: Clock
     _metrics: Metrics
     _resource: Resource
-    _triggers: Triggers
+    _router: WatchRouter
     _events: EventRecorder
     _urgent: bool
 
@@ -47,7 +47,7 @@ class KubeStatusWriter:
 
         That is later than `now` while another program keeps replacing the status (`Rewrites`).
         """
-        return self._triggers.rewrites[view.metadata.key].next_write(view.status, now)
+        return self._router.rewrites[view.metadata.key].next_write(view.status, now)
 
     async def write(self, view: MachineView, decision: Decision, memory: Memory) -> bool:
         """Write the status, then report the changes as metrics, Events and logs.
@@ -70,7 +70,7 @@ class KubeStatusWriter:
             memory.pruned = pruned_of(decision.status, patch["status"], body.get("status"))
         except Conflict:
             # Read the machine now: the watch may report the other change late.
-            self._triggers.watches.feed(MACHINES, await gateway.get(resource, meta.namespace, meta.name))
+            self._router.watches.feed(MACHINES, await gateway.get(resource, meta.namespace, meta.name))
             return False
         except (Invalid, NotFound) as error:
             if isinstance(error, NotFound) and error.kind_not_served:
@@ -82,19 +82,17 @@ class KubeStatusWriter:
                 return False
             if version_of(body) != meta.resource_version:
                 # The refusal has hidden a conflict. What we remember would not fit the cached status.
-                self._triggers.watches.feed(MACHINES, body)
+                self._router.watches.feed(MACHINES, body)
                 return False
             _LOG.warning("%s", error, extra={"machine": meta.key})
             memory.pruned = Pruned(fields=(), sent=decision.status, stored=read_status(body.get("status")))
             events += (status_refused(str(error)),)
         memory.status_written_at = self._clock.now()
-        self._triggers.watches.feed(MACHINES, body)
+        self._router.watches.feed(MACHINES, body)
         if memory.pruned is not None:
             # The watch may have reported this status before the response: restore the lost fields now.
-            self._triggers.reread(meta.namespace, meta.name)
-        self._triggers.rewrites[meta.key].wrote(
-            meta.key, view.status, decision.status, self._clock.monotonic()
-        )
+            self._router.reread(meta.namespace, meta.name)
+        self._router.rewrites[meta.key].wrote(meta.key, view.status, decision.status, self._clock.monotonic())
         self._report(view, decision, events)
         return True
 

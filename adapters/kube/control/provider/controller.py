@@ -135,8 +135,8 @@ class ProviderController:
         )
         self._metrics.watch_calendars(kind.name, self._ends)
 
-    async def run(self, won: Callable[[], Awaitable[object]]) -> None:
-        """Start the watches, wait until `won()` returns, then publish until `stop` is called.
+    async def run(self, wait_to_lead: Callable[[], Awaitable[object]]) -> None:
+        """Start the watches, await `wait_to_lead()`, then publish until `stop` is called.
 
         Raises:
             LeadershipLost: this process may not write any more.
@@ -145,7 +145,7 @@ class ProviderController:
         resource = await self._gateway.resolve(self._stream.group, self._stream.kind, self._stream.version)
         self._watches.want("controller", [self._stream])
         try:
-            await won()
+            await wait_to_lead()
             # Now leader: requeue all cached objects.
             self._loop.enqueue(self._known, Urgency.ROUTINE)
             self._queries.start()

@@ -99,7 +99,7 @@ class Elector:
             raise self._lost()
         return left
 
-    async def won(self) -> datetime | None:
+    async def wait_to_lead(self) -> datetime | None:
         """Join the election, and wait until this process leads. `run` does nothing before this call.
 
         Return when the previous leader last renewed the Lease; None if the Lease is new.
@@ -231,7 +231,7 @@ class Elector:
         return min(half, left) if left > 0 else half
 
     def _report(self) -> None:
-        """Log a change of leader, and wake `won` if this process leads."""
+        """Log a change of leader, and wake `wait_to_lead` if this process leads."""
         if self.leads():
             if not self._won.is_set():
                 self._log.info("leading")

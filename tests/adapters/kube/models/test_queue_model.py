@@ -169,7 +169,7 @@ class QueueAndReference(RuleBasedStateMachine):
     @rule(data=st.data(), urgency=URGENCIES)
     def a_key_becomes_less_urgent(self, data: st.DataObject, urgency: Urgency) -> None:
         key = data.draw(st.sampled_from(sorted(self.reference.dirty)))
-        self.queue.lower(key, urgency)
+        self.queue.lower_urgency(key, urgency)
         self.reference.dirty[key] = max(self.reference.dirty[key], urgency)
 
     @precondition(lambda self: self.reference.working)

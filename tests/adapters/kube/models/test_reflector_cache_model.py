@@ -367,7 +367,7 @@ class ReflectorCache(RuleBasedStateMachine):
     @invariant()
     def tokens_find_what_is_cached(self) -> None:
         for token in ("t1", "t2"):
-            found = sorted(self.watching.by_token(token), key=lambda value: value.uid)
+            found = sorted(self.watching.by_index(token), key=lambda value: value.uid)
             wanted = [value for value in self.watching.objects.values() if value.token == token]
             assert found == sorted(wanted, key=lambda value: value.uid)
 

@@ -44,7 +44,7 @@ from fivespot.core.reconcile.memory import Memory
 from fivespot.core.reconcile.urgency import Urgency, leaves_without_drain, urgency_of
 
 
-class Triggers:
+class WatchRouter:
     """Watches what the machines need, and enqueues those that a change affects.
 
     Args:
