@@ -46,6 +46,7 @@ class FleetChange:
 
 
 def _documents(path: str) -> list[Document]:
+    """Return the objects at `path`, or end `5spot diff` if a part of them cannot be read."""
     documents, problems = load_documents([path])
     require_no_problems(problems, "compared")
     return documents
@@ -105,6 +106,11 @@ async def from_cluster(
 
     By default, only the namespaces that the manifests name are compared, so that the user needs no permission
     in others.
+
+    The API server computes the result in a dry run, with the options of `kubectl apply` in `flags`. This also
+    reads what the report warns of: outages, pauses, the Nodes of new machines, and the machines of other
+    namespaces, which may have the same hosts. `lease` has the namespace and the name of the controller's
+    Lease.
     """
     from fivespot.adapters.kube.client.apply_preview import preview_apply  # noqa: PLC0415 - not for two paths
     from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415
@@ -156,7 +162,11 @@ async def from_cluster(
 
 
 def _guesses(preview: "Preview", old: Fleet, new: Fleet, allowed: AllowedGroups) -> Iterator[str]:
-    """Yield a warning for the objects whose state after the apply could only be guessed."""
+    """Yield a warning for the objects whose state after the apply could only be guessed.
+
+    `preview` has the results of the dry run. Its `unrecorded` objects have no record of an earlier apply, so
+    kubectl keeps fields that the new manifests leave out.
+    """
     for why, labels in sorted(preview.guessed.items()):
         yield f"the result for {listed(sorted(labels))} is a guess: {why}"
     if preview.unrecorded:

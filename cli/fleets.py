@@ -56,6 +56,7 @@ def path_arguments(metavar: str, *, required: bool = True) -> Callable[[F], F]:
         @kustomize_option
         @functools.wraps(command)
         def gathered(*args: Any, paths: tuple[str, ...], files: tuple[str, ...], **others: Any) -> Any:
+            """Call the command with `paths`, which come either from the arguments or from `-f`."""
             # Click does not keep the order between options and arguments, and it matters for `diff`.
             if paths and files:
                 raise click.UsageError("write -f before every path, or before none")
@@ -95,6 +96,7 @@ def file_options(command: F) -> F:
     )
     @functools.wraps(command)
     def gathered(*args: Any, paths: tuple[str, ...], kustomize: tuple[str, ...], **others: Any) -> Any:
+        """Call the command with the values of `-k` and `-f` as `paths`; tell `load_documents` of `-k`."""
         click.get_current_context().meta[_KUSTOMIZE] = bool(kustomize)
         return command(*args, paths=(*kustomize, *paths), **others)
 
@@ -129,7 +131,8 @@ def load_documents(
 ) -> tuple[list["Document"], list["Problem"]]:
     """Read manifests; return the objects of all kinds, and the problems with what cannot be read.
 
-    Skipped files are named on standard error. `seen` is called with the text of each file.
+    Skipped files are named on standard error. `seen` is called with the text of each file. The warnings are
+    also kept for `reader_warnings`. If the command has got `-k`, folders are built with kustomize.
     """
     from fivespot.adapters.files.fleet import read_contents  # noqa: PLC0415 - the YAML reader is only needed here
 
@@ -154,7 +157,10 @@ def load_documents(
 
 
 def reader_warnings() -> tuple[str, ...]:
-    """Return the warnings that `load_documents` has printed during this command."""
+    """Return the warnings that `load_documents` has printed during this command.
+
+    `5spot diff` repeats them in its markdown and JSON, whose readers do not see standard error.
+    """
     return tuple(click.get_current_context().meta.get(_UNREAD, ()))
 
 
@@ -200,7 +206,10 @@ def require_sound(fleet: "Fleet", paths: Sequence[str], done: str) -> None:
 
 
 def require_no_problems(problems: Sequence["Problem"], done: str) -> None:
-    """Print the problems, and fail if there is one. `done` is as for `require_sound`."""
+    """Print the problems with the input, and end the command if there is one.
+
+    `done` is a past participle such as `simulated`, for the message `nothing was simulated`.
+    """
     for problem in problems:
         click.echo(str(problem), err=True)
     if problems:

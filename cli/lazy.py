@@ -58,6 +58,7 @@ class LazyGroup(click.Group):
     # ruff: noqa: ARG002 - the signatures are click's
 
     def __init__(self, *args: Any, jobs: Mapping[str, Mapping[str, Lazy]], **kwargs: Any) -> None:
+        """Create the group. `jobs` maps each heading of `--help` to its commands, not yet imported."""
         super().__init__(*args, **kwargs)
         self.jobs = jobs
         self.lazy = {name: entry for table in jobs.values() for name, entry in table.items()}
@@ -91,7 +92,7 @@ class LazyGroup(click.Group):
         return name, command, rest
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """List the commands with the help texts of `jobs`; click's own method would import them all."""
+        """List the commands in `--help`, under their headings; click's own method would import them all."""
         width = max(map(len, self.lazy))
         for job, table in self.jobs.items():
             with formatter.section(job):

@@ -76,7 +76,7 @@ class MachineResult:
 
     @property
     def message(self) -> str:
-        """The error, or `told` as a whole sentence that begins with the machine."""
+        """The line to print: the error, or the result (`told`) as a sentence that begins with the machine."""
         return self.told if self.result == "failed" else _sentence([self.machine], self.told)
 
 
@@ -104,7 +104,9 @@ async def chosen_machines(
 ) -> tuple[Fleet, dict[str, Mapping[str, Any]]]:
     """Return the selected machines, and their stored objects by `namespace/name`.
 
-    Raise ClickException if no machine is selected.
+    Raise ClickException if no machine is selected. `by_patch` reads named machines with an empty patch, for
+    users whose only permission is to patch them. If the cluster is a sandbox, the command uses its simulated
+    time from here on.
     """
     from fivespot.adapters.kube.client.fleet import read_machines  # noqa: PLC0415 - not for --help
 
@@ -128,7 +130,12 @@ async def change_chosen(
     *,
     by_patch: bool = False,
 ) -> Outcomes:
-    """Connect, and call `change` with each chosen machine and its stored object."""
+    """Connect, call `change` with each selected machine and its stored object, and return the results.
+
+    `doing` is the text of the spinner. `lease` has the namespace and the name of the controller's Lease,
+    which shows whether a controller can act on the changes. `by_patch` reads named machines with an empty
+    patch, for users whose only permission is to patch them.
+    """
     async with await cluster.connect(announce=True) as gateway:
         with progress(doing):
             fleet, stored = await chosen_machines(gateway, selection, by_patch=by_patch)
@@ -152,6 +159,7 @@ async def change_each(
     from fivespot.adapters.kube.doctor.outages import read_outages  # noqa: PLC0415 - not for --help
 
     async def change_one(machine: MachineView) -> MachineResult:
+        """Change one machine. Return an error as a failed result, so that the other machines still change."""
         try:
             return await change(machine)
         except FivespotError as error:
@@ -168,7 +176,12 @@ async def change_each(
 
 
 def _checked(result: MachineResult, machine: MachineView, outages: Outages) -> MachineResult:
-    """Return the result adjusted for outages: with their causes, a warning, and `told_if_blocked`."""
+    """Return a command's result for one machine, corrected for the outages that affect the machine.
+
+    If no controller can act on the change, the usual message (`told`) would promise too much, so
+    `told_if_blocked` replaces it. The causes go into the JSON details. A Node that the controller cannot act
+    on adds a warning.
+    """
     if causes := outages.causes(machine):
         result = attrs.evolve(result, details={**result.details, "outages": causes})
     if result.told_if_blocked and outages.blocks(machine):
@@ -181,7 +194,11 @@ def _checked(result: MachineResult, machine: MachineView, outages: Outages) -> M
 
 
 def report(found: Outcomes, selection: Selection, output: str, *, dry_run: bool) -> None:
-    """Print the outcomes. Unchanged machines are only counted, unless the user has named them."""
+    """Print what a command did to each machine, or would do in a dry run, as text or JSON.
+
+    The text only counts unchanged machines, unless the user has named them. Warnings, notes and errors go to
+    standard error. So does a line of totals, unless the user has named exactly one machine.
+    """
     outcomes = found.results
     if output == "json":
         entries = [
@@ -210,7 +227,10 @@ def report(found: Outcomes, selection: Selection, output: str, *, dry_run: bool)
 
 
 def echo_notes(found: Outcomes) -> None:
-    """Print the outages, and each machine's warning and note."""
+    """Print on standard error the outages of the cluster, and each machine's warning and note.
+
+    On a terminal, machines with the same text share a line.
+    """
     warn_of_outages(found.outages)
     outcomes = found.results
     notes = [MachineResult(one.machine, "unchanged", one.note) for one in outcomes if one.note]
@@ -232,7 +252,10 @@ def merged_messages(outcomes: Sequence[MachineResult]) -> Iterator[str]:
 
 
 def _sentence(machines: Sequence[str], told: str) -> str:
-    """Return `told` with these machines as its subject. They must all be in one namespace."""
+    """Return `told` with these machines as its subject. They must all be in one namespace.
+
+    `told` is a result without a subject, such as `has no override`. `machines` are `namespace/name`.
+    """
     namespace = machines[0].partition("/")[0]
     names = [f"sm/{key.partition('/')[2]}" for key in machines]
     who = f"each of {name_ranges(names, len(names))}" if len(names) > 1 else names[0]
@@ -253,18 +276,27 @@ def exit_if_failed(outcomes: Outcomes) -> None:
 
 
 def worded(machine: MachineView, joining: str, plain: str) -> str:
-    """Return the text `plain` for a machine with `spec.node`, and the text `joining` for Cluster API."""
+    """Return the text `plain` for a machine with `spec.node`, and the text `joining` for Cluster API.
+
+    Messages need both, because a plain Node opens and closes, while a host of Cluster API joins and leaves.
+    """
     return plain if machine.intent.node_name else joining
 
 
 def owner_first(machine: MachineView) -> str:
-    """Return a sentence to append if the owner can keep the Node closed although it is offered; else ""."""
+    """Return a sentence to append if the owner can keep the Node closed although it is offered; else "".
+
+    After an override or a release, the user would otherwise expect the Node to open.
+    """
     rule = owner_rule(machine, present())
     return rule and f". Its owner still comes first: {rule}"
 
 
 def stronger_rule(machine: MachineView) -> str:
-    """Return a sentence to append if a rule keeps the machine out despite override and provider; else ""."""
+    """Return a sentence to append if a rule keeps the machine out despite override and provider; else "".
+
+    An example is the kill switch. Without the sentence, the user would expect the machine to be lent.
+    """
     why = why_overruled(machine, present())
     out = worded(machine, "out of the cluster", "closed")
     return "" if why is None else f". Another rule keeps it {out} now: {why}"

@@ -24,6 +24,7 @@ class _Format(click.Choice[str]):
     """A click choice of output formats that accepts `text` and `table` as synonyms."""
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        """Return the format of `-o`. Accept `text` for `table` and the reverse: a command has only one."""
         other = {"text": "table", "table": "text"}.get(value)
         return super().convert(other if other in self.choices else value, param, ctx)
 
@@ -94,7 +95,10 @@ def yaml_text(value: Any, *, bulk: bool = False) -> str:
 
 @functools.cache
 def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
-    """Return a function that dumps a value as YAML, and quotes each string that a reader could misread."""
+    """Return a function that dumps a value as YAML, and quotes each string that a reader could misread.
+
+    With `bulk`, it uses libyaml if that is installed: faster for large output, but it escapes more.
+    """
     import yaml  # noqa: PLC0415 - only where YAML is asked for
 
     from fivespot.adapters.files.scalars import Loader  # noqa: PLC0415
@@ -108,6 +112,7 @@ def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
             Dumper.add_implicit_resolver(tag, pattern, [first])
 
     def text(dumper: yaml.SafeDumper, value: str) -> yaml.ScalarNode:
+        """Represent a string; use double quotes if it looks like a time or a date, or is not printable."""
         style = '"' if _CLOCK_OR_DATE.fullmatch(value) or not value.replace("\n", "").isprintable() else None
         return dumper.represent_scalar("tag:yaml.org,2002:str", value, style=style)
 

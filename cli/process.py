@@ -85,6 +85,7 @@ def serve(run: Run, options: ProcessOptions, *, restart: bool, at_end: "AtEnd | 
 
 
 def _first(error: BaseException) -> BaseException:
+    """Return the first error inside nested exception groups, so that the user gets one message."""
     return _first(error.exceptions[0]) if isinstance(error, BaseExceptionGroup) else error
 
 
@@ -124,7 +125,11 @@ async def _connect(gateway: "Gateway") -> None:
 
 
 async def _until_signal(run: Run, options: ProcessOptions, at_end: "AtEnd | None", *, restart: bool) -> None:
-    """Connect, and call `run` until it ends or a signal stops it; then await `at_end`."""
+    """Connect, and call `run` until it ends or a signal stops it; then await `at_end`.
+
+    SIGTERM and SIGINT ask for a graceful shutdown. With `at_end`, so does SIGHUP, so that `at_end` also runs
+    when the terminal closes. With `restart`, `run` is called again after a lost Lease.
+    """
     from fivespot.adapters.kube.runtime.manager import identity  # noqa: PLC0415 - not for --help
 
     stop = asyncio.Event()
@@ -134,6 +139,7 @@ async def _until_signal(run: Run, options: ProcessOptions, at_end: "AtEnd | None
     hung_up = asyncio.Event()
 
     def hang_up() -> None:
+        """Handle SIGHUP: begin a graceful shutdown, and remember to raise the signal again after it."""
         hung_up.set()
         stop.set()
 
@@ -155,7 +161,12 @@ async def _until_signal(run: Run, options: ProcessOptions, at_end: "AtEnd | None
 
 
 async def _restarting(once: Callable[[], Awaitable[None]], stop: asyncio.Event) -> None:
-    """Call `once` until it returns or `stop` is set. Raise only the errors of the first start."""
+    """Call `once`, which runs the controllers, again after each failure, until it returns or `stop` is set.
+
+    A leader that has lost its Lease thus becomes a standby. Only the first start raises its error, unless
+    that is a lost Lease, throttling or an unavailable server. A repeated error is logged once, and retried
+    less often if the server responds.
+    """
     from fivespot.adapters.kube.client.errors import LeadershipLost, Throttled, Unavailable  # noqa: PLC0415
 
     last_error = ""
@@ -207,7 +218,10 @@ async def _run_once(
 
 
 async def _finished(work: "asyncio.Future[None]", stop: asyncio.Event, *, grace: float) -> None:
-    """Wait for the work. Cancel it if it has not ended `grace` seconds after `stop`."""
+    """Wait for the work. Cancel it if it has not ended `grace` seconds after `stop`.
+
+    The controllers get that time for a graceful shutdown after a signal. If the work fails, raise its error.
+    """
     stopped = asyncio.ensure_future(stop.wait())
     await asyncio.wait((work, stopped), return_when=asyncio.FIRST_COMPLETED)
     stopped.cancel()

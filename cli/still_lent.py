@@ -35,6 +35,11 @@ async def warn_of_lent_nodes(
 
 
 async def _warnings(gateway: Gateway, allowed: AllowedGroups, machines: Collection[MachineView]) -> list[str]:
+    """Read the machines and their Nodes, and return warnings about the hosts that stay lent at shutdown.
+
+    If the read fails or times out, use the last known `machines`. If there are none, warn that they could not
+    be read.
+    """
     try:
         async with asyncio.timeout(_READ_SECONDS):
             # A user who may not list the machines can still find out that their CRD is missing.

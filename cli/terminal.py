@@ -23,7 +23,11 @@ _spinners: Final[list[tuple[str, threading.Event, threading.Thread]]] = []
 
 @contextlib.contextmanager
 def escaped_output() -> Iterator[None]:
-    """Escape the control characters in standard output and standard error during the block."""
+    """Escape the control characters in standard output and standard error during the block.
+
+    Text from a cluster or a file then cannot send commands to the terminal. Long lines on standard error are
+    also wrapped, and a write to the terminal stops the spinner.
+    """
     with escaped_streams(before_write=_clear_terminal):
         fold_lines(sys.stderr)
         yield
@@ -48,6 +52,7 @@ def fold_lines(stream: Any, output: str = "text") -> None:
     """
 
     def layout(text: str) -> str:
+        """Wrap a text at the terminal's present width. In YAML, wrap only the comments."""
         from fivespot.core.folding import folded, folded_comments  # noqa: PLC0415 - not for --help
 
         fold = folded_comments if output == "yaml" else folded
@@ -62,6 +67,7 @@ def echo_warning(text: str) -> None:
     has_colour = not os.environ.get("NO_COLOR") and os.environ.get("TERM") != "dumb"
 
     def coloured(folded: str) -> str:
+        """Colour the prefix with which the already wrapped warning begins."""
         return click.style(WARNING, fg="yellow", bold=True) + folded[len(WARNING) :]
 
     with styled(sys.stderr, coloured if has_colour and terminal_width(sys.stderr) else str):
@@ -90,17 +96,22 @@ def _clear_terminal(stream: TextIO) -> None:
 
 
 def console(*, stderr: bool = False, **options: Any) -> "Console":
-    """Return a Console of rich that reads no markup, and drops control characters from text."""
+    """Return a Console of rich that reads no markup, and drops control characters from text.
+
+    Text from users and clusters then cannot restyle the output, or send commands to the terminal.
+    """
     from rich.console import Console  # noqa: PLC0415 - most commands do not need rich
     from rich.segment import Segment  # noqa: PLC0415
 
     class Cleaning(Console):
         def render(self, renderable: Any, options: Any = None) -> Iterable[Segment]:
+            """Render as rich does, but drop control characters, which the terminal would execute."""
             for part in super().render(renderable, options):
                 # rich has counted them as zero cells, so a visible form would break its columns.
                 yield part if part.control else Segment(without_controls(part.text), part.style)
 
         def on_broken_pipe(self) -> None:
+            """Raise BrokenPipeError for a closed pipe, so that the command chooses its exit status."""
             # rich would exit with status 1.
             raise BrokenPipeError
 
@@ -135,6 +146,7 @@ def without_progress() -> Iterator[None]:
 
 
 def _start_spinner(doing: str, after_seconds: float) -> None:
+    """Start a thread that shows a spinner with the text `doing`, unless stopped within `after_seconds`."""
     done = threading.Event()
     thread = threading.Thread(target=_spin, args=(doing, after_seconds, done), daemon=True)
     thread.start()
@@ -142,6 +154,7 @@ def _start_spinner(doing: str, after_seconds: float) -> None:
 
 
 def _stop_spinner() -> None:
+    """Stop the spinner, if there is one, and wait until its thread has erased it from the terminal."""
     if _spinners:
         _, done, thread = _spinners.pop()
         done.set()
@@ -149,6 +162,10 @@ def _stop_spinner() -> None:
 
 
 def _spin(doing: str, after_seconds: float, done: threading.Event) -> None:
+    """Show a spinner with the text `doing` until `done` is set. This runs in a thread.
+
+    It first waits `after_seconds`, so that a quick command shows nothing, and does not import rich for it.
+    """
     if done.wait(after_seconds):
         return
     from rich.live import Live  # noqa: PLC0415 - likewise

@@ -15,13 +15,20 @@ _UNWRAPPED: Final = 10_000
 
 
 def tree_as_lines(root: Branch) -> list[str]:
-    """Return one line for each provider. `=>` marks the way to the cause."""
+    """Return a composite schedule as a tree for `5spot explain`, with one line for each provider in it.
+
+    `=>` marks the providers from which the composite's answer comes.
+    """
     text = io.StringIO()
     console(file=text, width=_UNWRAPPED, color_system=None).print(_tree(root))
     return [line.rstrip() for line in text.getvalue().splitlines()]
 
 
 def _tree(branch: Branch) -> "Tree":
+    """Return a provider with its answer, and below it the members of a composite, as a tree of rich.
+
+    `=>` marks a provider that decides the root's answer. A composite that was shown before says `see above`.
+    """
     from rich.tree import Tree  # noqa: PLC0415 - only composites need rich
 
     name = f"{branch.provider} ({branch.operator})" if branch.operator else branch.provider

@@ -62,7 +62,11 @@ def compare_manifest(path: str, ics: Path | None) -> None:
 
 
 def _differs(origin: CalendarOrigin, ics: Path | None) -> bool:
-    """Compare one schedule with its source, print the result, and return whether they differ."""
+    """Compare one schedule with its source, print the result, and return whether they differ.
+
+    The source is the file `ics`; if that is None, it is the exchange that `origin` names. The source is read
+    again with the options that the schedule's annotations record.
+    """
     provider = origin.provider
     spec = origin.provider.body["spec"]
     days, during, margins = origin.options()

@@ -15,7 +15,10 @@ _NAMED: Final = 10
 
 
 def event_warnings(file: EventFile, calendar: EventCalendar, margins: Margins) -> Iterator[str]:
-    """Yield a warning wherever the schedule may lack a time that the author of the file meant."""
+    """Yield a warning wherever the schedule may lack a time that the author of the file meant.
+
+    `margins` has `--before` and `--after`. They give a length to an event that has none (`file.moments`).
+    """
     yield from coverage_warnings(calendar)
     if file.moments:
         effect = "last only for --before and --after" if margins else "are left out"
@@ -40,7 +43,9 @@ def event_notes(file: EventFile) -> Iterator[str]:
 def zone_warning(file: EventFile, *, has_timezone: bool, has_name: bool) -> str | None:
     """Return a warning if the schedule's time zone may be wrong, else None.
 
-    `has_timezone` and `has_name` say whether the user gave `--timezone` and `--name`.
+    `has_timezone` and `has_name` say whether the user gave `--timezone` and `--name`. `file.home` is the zone
+    that the iCalendar file names, and `file.zone` is the zone in which it was read. `file.needs_zone` means
+    that the file has all-day events, or times without a zone.
     """
     name = one_line(file.name)
     is_home = file.home is not None and canonical(file.home) == canonical(str(file.zone))

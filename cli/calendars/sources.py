@@ -24,7 +24,8 @@ def read_events(
 ) -> tuple[EventFile, EventCalendar]:
     """Read an iCalendar file; return its events, and the calendar of open and closed times for `days`.
 
-    If `timezone` is None, the time zone is taken from the file.
+    If `timezone` is None, the time zone is taken from the file. `during` says whether the schedule is `open`
+    or `closed` during the events. `margins` lengthens each event by `--before` and `--after`.
     """
     where = zone(timezone) if timezone else None
     (first, last) = days
@@ -35,7 +36,7 @@ def read_events(
 
 
 def days_of_file(path: Path, timezone: str | None, margins: Margins) -> Days:
-    """Return the days from the first event of a file to its last.
+    """Return the days from the first event of an iCalendar file to its last: the default of `--years`.
 
     Raises:
         click.UsageError: its events go on for years, as in a series without an end.
@@ -57,7 +58,12 @@ def days_of_file(path: Path, timezone: str | None, margins: Margins) -> Days:
 def read_sessions(
     exchange: str, days: Days, during: str, margins: Margins
 ) -> tuple[ExchangeCalendar, SessionCalendar]:
-    """Return the sessions of an exchange, and the calendar that they give."""
+    """Return the trading sessions of an exchange on `days`, and the calendar of when to lend.
+
+    `during` says whether to lend while the exchange is `open` or `closed`. `margins` lengthens each session
+    by `--before` and `--after`. With margins or `closed`, the days beside the range are read too, because
+    their sessions can affect it.
+    """
     beside = REACH if margins or during != "open" else timedelta()
     with progress(f"reading the calendar of {exchange}"):
         found = exchange_calendar(exchange, *days, beside)

@@ -37,7 +37,10 @@ _OVERRIDES_NOTE: Final = (
 
 
 def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> Days | None:
-    """Read `2026`, `2026-2027` or `2026-10-12/2027-02-12`."""
+    """Click callback: return the first and the last day that `--years` names; None without the option.
+
+    The value is `2026`, `2026-2027` or `2026-10-12/2027-02-12`.
+    """
     if value is None:
         return None
     try:
@@ -202,7 +205,11 @@ def _of_exchange(
     margins: Margins,
     comment: Callable[[str], None],
 ) -> dict[str, Any]:
-    """Return the CapitalMarketsSchedule for an exchange. Pass the comment above it to `comment`."""
+    """Return the CapitalMarketsSchedule that `5spot calendar EXCHANGE` prints.
+
+    `during` says whether it lends while the exchange is `open` or `closed`, and `margins` lengthens each
+    trading session. `comment` prints the comment lines above the manifest.
+    """
     source, calendar = read_sessions(exchange, years, during, margins)
     spec = spec_of_sessions(calendar)
     sessions = sum(calendar.first <= day <= calendar.last for day in source.calendar.sessions)
@@ -237,6 +244,8 @@ def _of_events(
     """Return the TimeBasedSpotSchedule for an iCalendar file, or only its overrides if `name` is None.
 
     Print the warnings and notes about the events, and pass the comments above the manifest to `comment`.
+    `during` says whether the schedule is `open` or `closed` during the events, and `margins` lengthens each
+    event. End the command if `years` has no usable event.
     """
     source, calendar = read_events(path, timezone, years, during, margins)
     warnings = list(event_warnings(source, calendar, margins))
@@ -291,6 +300,7 @@ def _made_from(
 def _schedule(
     kind: Kind, name: str, namespace: str | None, annotations: dict[str, str], spec: dict[str, Any]
 ) -> dict[str, Any]:
+    """Return the manifest of a schedule. Without `namespace`, kubectl chooses it at the apply."""
     place = {"namespace": namespace} if namespace is not None else {}
     metadata = {"name": name, **place, "annotations": annotations}
     return {"apiVersion": kind.api_version, "kind": kind.name, "metadata": metadata, "spec": spec}

@@ -152,10 +152,16 @@ def run(
     last_seen: list[MachineView] | None = None
 
     async def at_end(gateway: "Gateway") -> None:
+        """Before the process exits, warn of the Nodes that stay lent: this process no longer closes them."""
         if last_seen is not None:
             await warn_of_lent_nodes(gateway, allowed, last_seen)
 
     async def drive(running: Process) -> None:
+        """Run the machine controller under leader election, and with `--with-providers` the providers too.
+
+        First warn of an ignored variable, and of a faulty CRD. At the end, keep the cached machines in
+        `last_seen`, so that the lent Nodes can be named even if the API server does not respond then.
+        """
         nonlocal last_seen
         if version := os.environ.get("CAPI_MACHINE_API_VERSION"):
             _LOG.warning(

@@ -155,6 +155,7 @@ def _errors_above_one() -> Iterator[None]:
 
 
 def _print(found: Difference, output: str) -> None:
+    """Print the report of `5spot diff` in the format `output`. On a terminal, the warnings come first."""
     if output == "json":
         echo_json(as_json(found))
     elif output == "markdown":

@@ -68,6 +68,10 @@ def command(
     roles: list[dict[str, Any]] = []
 
     async def walk() -> None:
+        """Run the checks, and collect their results in `found`; with `--print-roles`, only fill `roles`.
+
+        As text, each section is printed as soon as it is checked, so that the user need not wait for all.
+        """
         from fivespot.adapters.clock import SystemClock  # noqa: PLC0415 - not for --help
         from fivespot.adapters.kube.doctor.examination import Examination  # noqa: PLC0415
         from fivespot.adapters.kube.doctor.installation import InstallationCheck  # noqa: PLC0415
@@ -116,6 +120,7 @@ def command(
 
 
 def _lines(section: "Section") -> Iterator[str]:
+    """Yield the text of one section of `5spot doctor`: its title, and each check result with its fix."""
     yield section.title
     for finding in section.findings:
         yield f"  {mark_of(finding.level)[0]}  {finding.subject}: {finding.message}"
@@ -124,6 +129,7 @@ def _lines(section: "Section") -> Iterator[str]:
 
 
 def _summary(findings: list[CheckResult]) -> str:
+    """Return the last line of `5spot doctor`: how many checks ran, failed and warned."""
     wrong = sum(finding.level is CheckLevel.FAILED for finding in findings)
     doubtful = sum(finding.level is CheckLevel.WARNING for finding in findings)
     if not wrong and not doubtful:

@@ -125,7 +125,10 @@ def command(
 
 
 def _scrolls(lines: Sequence[str]) -> bool:
-    """Return whether the output is a terminal and so long that its first line, the result, scrolls away."""
+    """Return whether the output is a terminal and so long that its first line, the result, scrolls away.
+
+    The caller then repeats that line at the end.
+    """
     width, height = shutil.get_terminal_size()
     # A prompt may take two rows.
     return sys.stdout.isatty() and sum(len(rows_of(line, width)) for line in lines) > height - 2
@@ -139,7 +142,11 @@ def _from_cluster(
     *,
     allow_local: bool,
 ) -> tuple[Fleet, Obstacles]:
-    """Read the selected fleet from the cluster, and the obstacles, such as outages and pauses."""
+    """Read the selected fleet from the cluster, and the obstacles, such as outages and pauses.
+
+    Obstacles keep a machine from following its schedule, so `5spot explain` names them. `lease` has the
+    namespace and the name of the controller's Lease. `allow_local` is `--allow-local-child`.
+    """
     import asyncio  # noqa: PLC0415 - files need no client
 
     from fivespot.adapters.kube.client.fleet import read_fleet  # noqa: PLC0415

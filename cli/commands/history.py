@@ -113,7 +113,11 @@ def command(
 
 
 def _print(report: HistoryReport, output: str, *, by_month: bool, is_named: bool) -> None:
-    """Print the report. `is_named` means that the user has named one machine: list its windows."""
+    """Print the report of `5spot history` in the format `output`.
+
+    `by_month` selects the month's sums instead of the last windows (the stretches in which a host was
+    offered). `is_named` means that the user has named one machine: the table then lists its windows.
+    """
     if output == "json":
         echo_json(views.as_json(report))
     elif output == "csv":
@@ -129,7 +133,11 @@ def _print(report: HistoryReport, output: str, *, by_month: bool, is_named: bool
 
 
 def _month_of(text: str, at: datetime) -> datetime:
-    """Return the beginning of the month that --month names."""
+    """Return the beginning of the month that --month names.
+
+    `at` is the time of the report. A machine's status records only that month and the one before, so any
+    other month is a usage error.
+    """
     this = month_of(at)
     last = month_before(this)
     kept = {"this": this, "last": last, f"{this:%Y-%m}": this, f"{last:%Y-%m}": last}
@@ -144,7 +152,11 @@ def _month_of(text: str, at: datetime) -> datetime:
 def _from_files(
     paths: tuple[str, ...], selection: Selection, allowed: "AllowedGroups"
 ) -> tuple[Fleet, datetime]:
-    """Return the selected machines of the files, and the time of the last change of any machine in them."""
+    """Return the selected machines of the files, and the time of the last change of any machine in them.
+
+    An export says nothing about later times, so `5spot history` counts only until then. If the files have no
+    such time, return the present.
+    """
     whole = load_fleet(paths, allowed, selection.scope())
     require_sound(whole, paths, "counted")
     try:
@@ -161,7 +173,11 @@ async def _from_cluster(
     *,
     needs_zone: bool,
 ) -> tuple[Fleet, Outages]:
-    """Read the selected machines and the outages. With `needs_zone`, also read the machines' schedules."""
+    """Read the selected machines, and the outages: a stopped controller or provider.
+
+    With `needs_zone`, also read the machines' schedules, whose time zone the report uses. `lease` has the
+    namespace and the name of the controller's Lease.
+    """
     from fivespot.adapters.kube.client.fleet import read_fleet, read_machines  # noqa: PLC0415 - files need no client
     from fivespot.adapters.kube.doctor.outages import read_outages  # noqa: PLC0415
 

@@ -73,6 +73,11 @@ def command(
     still_open: list[str] = []
 
     async def switch(gateway: "Gateway", machine: MachineView, stored: Mapping[str, Any]) -> MachineResult:
+        """Turn one machine's kill switch on, or off with `--clear`, and return the result to print.
+
+        `stored` is the machine's object; it shows whether a tool such as Flux will undo the change. If the
+        controller cannot close the Node, add the machine to `still_open`, which makes the command fail.
+        """
         from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
 
         if not dry_run:

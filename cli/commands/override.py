@@ -52,6 +52,7 @@ class _LastWord(click.Choice[str]):
     """The click type of the last argument: `on` or `off`, or with --clear the name of the last machine."""
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        """Accept `on`, `off` and any machine name: with `--clear`, the last argument is a machine."""
         MACHINE.convert(value, param, ctx)
         return str(value)
 
@@ -66,6 +67,7 @@ def _state_argument(command: Callable[..., None]) -> Callable[..., None]:
     @click.argument("state", required=False, type=_LastWord(_STATES), metavar="[on|off]")
     @functools.wraps(command)
     def sorted_out(machines: tuple[str, ...], state: str | None, **others: Any) -> None:
+        """Call the command. If the last argument is neither `on` nor `off`, pass it as one more machine."""
         if state is not None and state not in _STATES:
             machines = (*machines, MACHINE(state))
             state = None
@@ -125,6 +127,10 @@ def command(
     lease = (lease_namespace, lease_name)
 
     async def run() -> tuple[Fleet, Mapping[str, Any], Outcomes]:
+        """Set or remove the override of each selected machine.
+
+        Return the machines, their stored objects by `namespace/name`, and the result for each.
+        """
         async with await cluster.connect(announce=True) as gateway:
             with progress("reading machines"):
                 fleet, stored = await chosen_machines(gateway, selection, by_patch=not dry_run)
@@ -155,7 +161,10 @@ def command(
 
 
 async def _end(gateway: "Gateway", fleet: Fleet, until: TypedTime) -> datetime:
-    """Return the instant that `--until` means. Fail with a usage error if it is not in the future."""
+    """Return the instant that `--until` means. Fail with a usage error if it is not in the future.
+
+    A time without a zone is in the zone of the machines' schedules, so these are read for it.
+    """
     from fivespot.adapters.kube.client.fleet import with_providers  # noqa: PLC0415 - not for --help
 
     if until.needs_zone:
@@ -244,7 +253,8 @@ def _told(
 ) -> str:
     """Return the result message: which override applies now, until when, and whether a rule outranks it.
 
-    `own` is the schedule that decides without the override. `is_blocked` selects the text for an outage.
+    `own` is the schedule that decides without the override. `is_blocked` selects the text for an outage. In
+    an outage, no controller can act on the override, so that text promises no effect.
     """
     decides = f"{own.label if own is not None else 'its provider'} decides{stronger_rule(machine)}"
     if override is None:

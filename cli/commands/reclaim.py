@@ -116,6 +116,11 @@ def request(
     unconfirmed = many and not yes and not dry_run
 
     async def run() -> Outcomes:
+        """Connect, write a reclaim request on the Node of each selected machine, and return the results.
+
+        The machines are in the management cluster. `joined` is the cluster that their Nodes have joined; it
+        gets its own client if the options name another one.
+        """
         async with contextlib.AsyncExitStack() as stack:
             child = management = await stack.enter_async_context(await cluster.connect(announce=True))
             if joined != cluster:
@@ -123,6 +128,7 @@ def request(
                 click.echo(f"For the Nodes, using {child.label}", err=True)
 
             async def ask(machine: MachineView) -> MachineResult:
+                """Write one machine's reclaim request, with the client of the cluster that has its Node."""
                 gateway = management if machine.intent.in_own_cluster else child
                 return await _request(gateway, machine, reason, many=many, dry_run=dry_run or unconfirmed)
 
@@ -143,6 +149,8 @@ async def _request(
     """Write a reclaim request on the machine's Node, and return the result.
 
     `many` means that several machines were chosen. One that is not lent is then unchanged, not a failure.
+    `child` is the client of the Node's cluster. Raise FivespotError if that cluster lacks the Node. Also
+    raise it if the controller cannot reach the Node; the request then stays there and waits.
     """
     from fivespot.adapters.kube.client.errors import Invalid, NotFound  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
@@ -220,7 +228,11 @@ def release(
 async def _release(
     gateway: "Gateway", machine: MachineView, stored: Mapping[str, Any], *, dry_run: bool
 ) -> MachineResult:
-    """Release a reclaimed machine by setting its release annotation, and return the result."""
+    """Release a reclaimed machine by setting its release annotation, and return the result.
+
+    The annotation ends the hold, so that the schedule decides again. A machine without a reclaim is
+    unchanged. `stored` is the machine's object; it shows whether a tool such as Flux will undo the change.
+    """
     from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
 
     key = machine.metadata.key

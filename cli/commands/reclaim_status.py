@@ -49,6 +49,7 @@ def command(
     wanted = attrs.evolve(selection, all_namespaces=not selection.scope())
 
     async def read() -> tuple[Fleet, Outages]:
+        """Read the selected machines, the outages, and the owners' requests that an outage leaves waiting."""
         from fivespot.adapters.kube.client.fleet import read_machines  # noqa: PLC0415 - not for --help
         from fivespot.adapters.kube.doctor.outages import read_outages, with_waiting_owners  # noqa: PLC0415
 
@@ -83,12 +84,20 @@ def command(
 
 
 def _state(machine: MachineView, out: ReclaimedMachine) -> str:
+    """Return the column STATE of a reclaimed machine: `leaving` until its removal ends, and then `out`.
+
+    It is `unknown` if the controller cannot act on the machine's plain Node: the status may be stale then.
+    """
     if machine.intent.node_name and node_outage(machine):
         return "unknown"
     return "leaving" if out.leaving else "out"
 
 
 def _outages_as_json(machines: list[MachineView], outages: Outages) -> dict[str, object]:
+    """Return the fields of `reclaim status -o json` that report outages; empty ones are left out.
+
+    They have the warnings, the outages that affect each machine, and the owners whose requests wait.
+    """
     found = {
         "outages": {each.metadata.key: causes for each in machines if (causes := outages.causes(each))},
         "waiting": [*map(_waiting_as_json, outages.waiting)],
@@ -97,6 +106,7 @@ def _outages_as_json(machines: list[MachineView], outages: Outages) -> dict[str,
 
 
 def _waiting_as_json(owner: WaitingOwner) -> dict[str, object]:
+    """Return the JSON entry for an owner's request that waits on its Node during an outage."""
     return {
         "machine": owner.machine,
         "node": owner.node,
@@ -106,6 +116,10 @@ def _waiting_as_json(owner: WaitingOwner) -> dict[str, object]:
 
 
 def _as_json(out: ReclaimedMachine, state: str) -> dict[str, object]:
+    """Return the entry of `reclaim status -o json` for the reclaimed machine `out`.
+
+    `state` is `leaving`, `out` or `unknown`.
+    """
     return {
         "machine": f"{out.namespace}/{out.name}",
         "state": state,
@@ -131,6 +145,10 @@ def _until(out: ReclaimedMachine) -> str:
 
 
 def _print_table(found: list[tuple[ReclaimedMachine, str]], outages: Outages) -> None:
+    """Print a row for each reclaimed machine and its state in `found`, or say that there is none.
+
+    In an outage, a new request does not reach the machine's status, so an empty list gets a caveat.
+    """
     rows = [
         (
             f"{out.namespace}/{out.name}",
@@ -152,7 +170,10 @@ def _print_table(found: list[tuple[ReclaimedMachine, str]], outages: Outages) ->
 
 
 def _print_running_pods(machine: MachineView) -> None:
-    """Print on standard error which pods may still run on the Node of a reclaimed machine."""
+    """Print on standard error which pods may still run on the Node of a reclaimed machine.
+
+    The table alone would suggest that the owner has the whole host back.
+    """
     if (out := reclaimed(machine)) is None:
         return
     # A hold begins before the kubelet of a plain Node has confirmed the end of its pods.

@@ -193,6 +193,11 @@ def _refuse_beside_at(output: str) -> None:
 
 
 def _selected(whole: Fleet, selection: Selection) -> Fleet:
+    """Return the part of the fleet that `--only`, `-n` and `-l` select.
+
+    End the command if a name is unknown, or if no machine is selected. Providers without machines are enough,
+    unless `-l` is given.
+    """
     try:
         fleet = selection.of(whole)
     except UnknownMachine as error:
@@ -203,7 +208,10 @@ def _selected(whole: Fleet, selection: Selection) -> Fleet:
 
 
 def _selected_events(events: Sequence[ScriptEvent], fleet: Fleet) -> tuple[list[ScriptEvent], list[str]]:
-    """Return the script's events that concern objects of `fleet`, and a remark if others were left out."""
+    """Return the script's events that concern objects of `fleet`, and a remark if others were left out.
+
+    The script is read against all manifests, but `fleet` has only the objects that the user has selected.
+    """
     kept = {it.key for it in fleet.machines} | {it.key for it in fleet.providers}
     others = {"/".join(it.target[1:]) for it in events if (it.machine or it.target) not in kept}
     remark = f"script:  left out the events of {counted(len(others), 'unselected object')}: {listed(others)}"

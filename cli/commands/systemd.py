@@ -38,6 +38,7 @@ def kubeconfig(cluster: ClusterAccess) -> None:
     from fivespot.adapters.kube.client.config.context import ContextChoice, find_context  # noqa: PLC0415
 
     async def text() -> str:
+        """Return a kubeconfig with the context's server, and the token of the controller's account."""
         async with await cluster.connect(announce=True) as gateway:
             context = find_context(cluster.kubeconfig, ContextChoice(cluster.context), None)
             return await account_kubeconfig(gateway, context)

@@ -116,6 +116,10 @@ async def _uninstall(
     """Delete the ScheduledMachines; return them, the changes to their Nodes, and a summary for the user.
 
     If `drain_timeout` is None, this is a dry run, and nothing is changed.
+
+    Machines of Cluster API are orphaned, so they keep running. The controller drains and closes plain Nodes;
+    this waits up to `drain_timeout` for that. `open_nodes` then removes the taints, cordons, labels and
+    annotations of 5-Spot from these Nodes, also if the CRD is gone already.
     """
     from fivespot.adapters.kube.client.errors import KindNotServed  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.uninstall import clean_nodes, release  # noqa: PLC0415
@@ -217,7 +221,10 @@ async def _wait_for_nodes(
 
 
 async def _closed_nodes(gateway: "Gateway", machines: "Sequence[Object]") -> list[str]:
-    """Return notes on the Nodes of deleted machines with `spec.node`."""
+    """Return notes for the user on whether the Nodes of deleted machines with `spec.node` are closed.
+
+    Only the Nodes of this cluster are read, and not those behind a machine's kubeconfig Secret.
+    """
     from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
 

@@ -21,6 +21,7 @@ async def find_undo(gateway: Gateway, machine: MachineView) -> Undo:
     """Read the schedules of an override that the first release made, and return how to remove it.
 
     A failed read raises no error, so that a user who cannot read schedules can still override other machines.
+    That release overrode a machine by pointing `spec.schedule` at schedules that it created for it.
     """
     schedules = {}
     unreadable = ""
@@ -55,7 +56,7 @@ async def delete_schedules(gateway: Gateway, undo: Undo) -> None:
 
 
 def echo_patch(machine: MachineView, patch: Mapping[str, Any]) -> None:
-    """Print the merge patch of a machine."""
+    """Print the merge patch that `5spot override --dry-run` would send, as YAML for `kubectl patch`."""
     metadata = {"name": machine.metadata.name, "namespace": machine.metadata.namespace, **patch["metadata"]}
     fold_lines(sys.stdout, "yaml")
     click.echo("# A merge patch, for `kubectl patch --type merge`. Nothing was changed.")

@@ -61,7 +61,10 @@ class ClusterReading:
 
 
 def unread_note(what: str, why: str) -> str:
-    """Return the note for a cluster, or a part of it, that could not be read."""
+    """Return the warning that `what`, the cluster or a namespace, could not be read, with the error `why`.
+
+    `5spot init` then cannot check which stored objects an apply of its output would replace.
+    """
     return warning(f"{what} could not be read, so {_REPLACES}\n  {one_line(why)}")
 
 
@@ -84,6 +87,10 @@ def read_cluster(
     read = ClusterReading()
 
     async def connect_and_read() -> None:
+        """Fill `read` with the stored machines and schedules, and for plain Nodes with the Nodes and pods.
+
+        If the command also works without a cluster, `limit` has the seconds to wait for its first response.
+        """
         # At a terminal, a person may be logging in through an exec plugin.
         async with await asyncio.wait_for(cluster.connect(), None if os.isatty(0) else limit) as gateway:
             read.namespace = gateway.namespace
@@ -116,7 +123,12 @@ async def _read_namespaces(
     *,
     is_required: bool,
 ) -> None:
-    """Fill `read.existing` with the stored objects of each namespace that `machines` name."""
+    """Fill `read.existing` with the stored objects of each namespace that `machines` name.
+
+    `5spot init` compares its output with them. If the user may not read a namespace, raise Forbidden if
+    `is_required`. Otherwise add a warning, and read only the stored schedules with the name of the machines'
+    own.
+    """
     from fivespot.adapters.kube.client import errors, existing  # noqa: PLC0415 - not for --help
 
     stored = await existing.read_all_machines(gateway)
@@ -134,7 +146,11 @@ async def _read_namespaces(
 
 
 async def _read_nodes(gateway: "Gateway", read: ClusterReading, machines: Sequence[Manifest]) -> None:
-    """Fill `read` with the Nodes, their labels, and the pods of those that get their first machine."""
+    """Fill `read` with the Nodes, their labels, and the pods of those that get their first machine.
+
+    `5spot init` needs them to check the Node names, and to name the pods that the first drain evicts. If the
+    user may not list Nodes, only add a warning.
+    """
     from fivespot.adapters.kube.client import errors, existing  # noqa: PLC0415 - not for --help
 
     try:

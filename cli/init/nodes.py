@@ -31,7 +31,11 @@ if TYPE_CHECKING:
 
 
 def print_machines(options: InitOptions, cluster: ClusterAccess, texts: Sequence[str]) -> None:
-    """Print the manifests for the Nodes of `--nodes`, and on standard error what to do next."""
+    """Print the manifests for the Nodes of `--nodes`, and on standard error what to do next.
+
+    `texts` are the values of `--nodes`: names, or label selectors. Each Node gets a copy of
+    `options.pattern`, the template machine, without the labels that describe only the template's own host.
+    """
     require_agent(options.pattern, has_programs=False, give="--program NAME")
     pattern, of_labels = without_host_metadata(options.pattern, (), (), options.labels)
     unprotected = warning("these hosts stay lent while their owners work; add --program NAME or --on-unlock")
@@ -48,7 +52,12 @@ def print_machines(options: InitOptions, cluster: ClusterAccess, texts: Sequence
 async def _compute(
     options: InitOptions, cluster: ClusterAccess, texts: Sequence[str]
 ) -> tuple[Output, list[str]]:
-    """Return the manifests, and the lines for standard error."""
+    """Read the cluster; return the manifests for `5spot init --nodes`, and the lines for standard error.
+
+    `texts` are the Node names or label selectors. Each of these Nodes that can be lent gets a copy of the
+    template machine, `options.pattern`. The lines say which Nodes are left out, which pods the first drain
+    evicts, and how to give each Node its consent label.
+    """
     from fivespot.adapters.kube.client.existing import read_nodes, read_pods  # noqa: PLC0415 - not for --help
 
     async with await cluster.connect() as gateway:
@@ -82,7 +91,11 @@ async def _compute(
 
 
 def _output(options: InitOptions, wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> Output:
-    """Return the manifests to print: all with `--overwrite`, else those that change no stored object."""
+    """Return the manifests to print: all with `--overwrite`, else those that change no stored object.
+
+    `wanted` has a machine for each of `nodes`, and their schedules. `options.stock` is set if the schedule is
+    the built-in one; a stored schedule of the same name is then used instead.
+    """
     if options.overwrite:
         namespace = wanted.machines[0]["metadata"]["namespace"]
         return update([*wanted.providers, *wanted.machines], {namespace: existing}, namespace, options.stock)
@@ -96,6 +109,7 @@ async def _existing(gateway: "Gateway", namespace: str, options: InitOptions) ->
     """Return the stored machines and schedules of the cluster, and warnings.
 
     If the user may not read them, raise FivespotError; with `--overwrite`, return a warning instead.
+    `5spot init --nodes` needs them, so that an apply of its output replaces nothing unnoticed.
     """
     from fivespot.adapters.kube.client.errors import Forbidden  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.existing import read_existing, read_namesakes  # noqa: PLC0415

@@ -41,7 +41,7 @@ class SheetFile(click.File):
     """
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> IO[Any]:
-        """Open the file."""
+        """Open the file of SHEET. After `--nodes`, report a missing file as a Node name without a comma."""
         if (
             ctx is not None
             and (nodes := ctx.params.get("nodes"))
@@ -83,7 +83,7 @@ def cores(_context: click.Context, _option: click.Parameter, text: str | None) -
 
 
 def trigger_options(function: Callable[..., None]) -> Callable[..., None]:
-    """Add a flag for each trigger that has no value."""
+    """Add a flag to `5spot init` for each trigger that needs no value, such as `--on-unlock`."""
     for it in reversed(FLAG_TRIGGERS):
         text = f"Give the host back at {it.event}.  [default: that of --like; else no]"
         function = click.option(it.option, it.key, is_flag=True, help=text)(function)
@@ -91,7 +91,10 @@ def trigger_options(function: Callable[..., None]) -> Callable[..., None]:
 
 
 def mapping(_context: click.Context, _option: click.Parameter, texts: Sequence[str]) -> dict[str, str]:
-    """Return the heading of each column that `--column` names."""
+    """Click callback: return the `COLUMN=HEADING` values of `--column` as a mapping from column to heading.
+
+    `5spot init` then reads each of these columns from the spreadsheet's own heading.
+    """
     mapped: dict[str, str] = {}
     for text in texts:
         column, _, heading = map(column_name, text.partition("="))
@@ -117,7 +120,10 @@ def require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
 
 
 def require_one_way(pattern: FleetPattern) -> None:
-    """Fail if an option for Cluster API is given for plain Nodes, or the other way round."""
+    """Fail if an option for Cluster API is given for plain Nodes, or the other way round.
+
+    `pattern` has the machine that `5spot init` copies for each host; it decides which of the two applies.
+    """
     if pattern.is_plain:
         _refuse(_ONLY_WITH_CLUSTER_API, "plain Nodes, which a sheet lists without --cluster")
     else:
@@ -125,7 +131,11 @@ def require_one_way(pattern: FleetPattern) -> None:
 
 
 def _refuse(refused: Mapping[str, str], source: str) -> None:
-    """Fail with a usage error if an option of `refused` was given. `refused` has the reason for each."""
+    """Fail with a usage error if the command line has an option that does not work with `source`.
+
+    `source` names the kind of input, such as `--nodes`. `refused` maps the parameter name of each such option
+    to the reason.
+    """
     context = click.get_current_context()
     for option in context.command.params:
         name = option.name or ""
@@ -136,7 +146,9 @@ def _refuse(refused: Mapping[str, str], source: str) -> None:
 def require_agent(pattern: FleetPattern, *, has_programs: bool, give: str) -> None:
     """Fail with a usage error if an option needs the node agent, but the machines would get none.
 
-    `give` says how the user can add programs; it is part of the error message.
+    `give` says how the user can add programs; it is part of the error message. A machine gets the agent only
+    if it has a program or a trigger. `pattern` has the machine that is copied for each host, and
+    `has_programs` says that the sheet adds programs. Also refuse `--on-load` without `awayFor`.
     """
     given = click.get_current_context().params
     if given[LOAD.key] and not waits_for_owner(pattern.machine):

@@ -54,7 +54,11 @@ class InitOptions:
 def built_in_pattern(
     cluster: str | None, timezone: str | None, version: str | None
 ) -> tuple[FleetPattern, list[str]]:
-    """Return the default pattern, and what the user must know about it."""
+    """Return the machine and schedule that `5spot init` copies without `--like`, and notes for the user.
+
+    The schedule lends at night and at weekends in `timezone`, by default this computer's. With `cluster`, the
+    hosts join that Cluster with the k0s `version`; without it, they are plain Nodes.
+    """
     known = timezone or _local_zone()
     timezone = zones.canonical(known or zones.DEFAULT).replace("Etc/UTC", "UTC")
     summary = f"for nights and weekends in {timezone}; see their week with `5spot simulate FILE`"
@@ -87,7 +91,11 @@ def _local_zone() -> str | None:
 def file_pattern(
     path: str, allowed: AllowedGroups, *, for_nodes: bool | None
 ) -> tuple[FleetPattern, list[str]]:
-    """Return the pattern in the file of `--like`, and warnings about what is not copied from it."""
+    """Return the pattern in the file of `--like`, and warnings about what is not copied from it.
+
+    The pattern is the file's first machine with its schedules; `5spot init` copies it for each host.
+    `for_nodes` says whether that machine must lend a plain Node (True), must not (False), or may (None).
+    """
     documents, problems = load_documents([path])
     fleet = Fleet.from_documents(documents, problems, allowed)
     require_sound(fleet, [path], "printed")
@@ -120,7 +128,11 @@ def file_pattern(
 
 
 def with_programs(options: InitOptions) -> InitOptions:
-    """Return the options with the programs of `--program` in their pattern."""
+    """Return the options with the programs of `--program` in the machine that is copied for each host.
+
+    They replace its `spec.killIfCommands`; a warning names the entries that are lost. An invalid program is a
+    usage error.
+    """
     if not options.programs:
         return options
     before = options.pattern.machine["spec"].get("killIfCommands") or ()

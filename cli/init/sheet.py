@@ -48,7 +48,12 @@ _ROOM: Final = "room"
 def print_rows(
     options: InitOptions, cluster: ClusterAccess, file: BinaryIO, mapped: Mapping[str, str]
 ) -> None:
-    """Print the manifests for all rows of a sheet, and on standard error what an apply of them does."""
+    """Print the manifests for all rows of a sheet, and on standard error what an apply of them does.
+
+    Each row of the CSV `file` becomes a copy of the template machine, `options.pattern`. The cluster is read
+    to check the Node names, and to find what an apply would replace. `mapped` has the headings that
+    `--column` gives to columns.
+    """
     sheet, labels = _read(options, file, mapped)
     manifests, notes = _manifests(options, sheet, labels, file.name)
     read = read_cluster(cluster, options, [it for it in manifests if it["kind"] == MACHINE_KIND])
@@ -71,7 +76,12 @@ def print_rows(
 
 
 def _read(options: InitOptions, file: BinaryIO, mapped: Mapping[str, str]) -> tuple[Sheet, list[str]]:
-    """Return the sheet, and its columns that become labels."""
+    """Read the CSV file of `5spot init`; return the sheet, and its columns that become labels.
+
+    `mapped` has the headings that `--column` gives to columns. Fail with a usage error if a label has no
+    values, or an option needs an agent that the machines would lack. Also fail if a sheet for plain Nodes has
+    addresses or SSH logins and no column for the Node: the user has probably forgotten `--cluster`.
+    """
     pattern = options.pattern
     kind = PLAIN_NODE_SHEET if pattern.is_plain else CLUSTER_API_SHEET
     is_unclear = pattern.is_plain and options.stock is not None and not mapped.keys() & NODE_HEADINGS
@@ -104,7 +114,12 @@ def _read(options: InitOptions, file: BinaryIO, mapped: Mapping[str, str]) -> tu
 def _manifests(
     options: InitOptions, sheet: Sheet, labels: Sequence[str], file: str
 ) -> tuple[list[Manifest], list[str]]:
-    """Return the manifests of all rows, and notes. End the command if a row is wrong."""
+    """Return the manifests of all rows, and notes. End the command if a row is wrong.
+
+    Each row becomes a copy of the template machine, `options.pattern`. `labels` are the columns that become
+    labels, and `file` is the sheet's name for messages. The notes say, for example, which hosts do not
+    protect their owners, and where a cell replaces the value of an option.
+    """
     given = click.get_current_context().params
     like = given["like"]
     pattern = options.pattern
@@ -140,7 +155,11 @@ def _manifests(
 def _with_node_labels(
     manifests: Sequence[Manifest], keys: Sequence[str], read: ClusterReading
 ) -> tuple[list[Manifest], Sequence[str]]:
-    """Copy the labels `keys` from each Node to its machine; return all manifests, and notes."""
+    """Copy the labels `keys` from each Node to its machine; return all manifests, and notes.
+
+    `keys` are the values of `--label` that are no column of the sheet. If there are some and the Nodes could
+    not be read, fail with a usage error.
+    """
     if keys and read.nodes is None:
         echo_remarks(read.notes)
         message = f"{keys[0]!r}: no such column has a value, and the Nodes could not be read"
@@ -158,6 +177,7 @@ def _in_namespaces(found: Output, default: str) -> Output:
     """
 
     def placed(body: Manifest) -> Manifest:
+        """Return the manifest with an explicit namespace: its own, or else `default`."""
         return with_value(body, "metadata.namespace", body["metadata"].get("namespace", default))
 
     return attrs.evolve(
@@ -166,7 +186,11 @@ def _in_namespaces(found: Output, default: str) -> Output:
 
 
 def _node_notes(machines: Sequence[Manifest], read: ClusterReading, pattern: FleetPattern) -> list[str]:
-    """Return notes on the pods that the first drain evicts, and the commands that set the consent label."""
+    """Return notes on the pods that the first drain evicts, and the commands that set the consent label.
+
+    A Node is lent only with that label. Also warn of Nodes that are not registered. `read` is what could be
+    read from the cluster, and `pattern` has the machine that all `machines` are copies of.
+    """
     by_namespace = grouped(machines, lambda it: it["metadata"]["namespace"])
     names = {namespace: [*map(host_of, same)] for namespace, same in by_namespace.items()}
     if (nodes := read.nodes) is None:
@@ -182,7 +206,10 @@ def _node_notes(machines: Sequence[Manifest], read: ClusterReading, pattern: Fle
 
 
 def _copy_notes(pattern: FleetPattern) -> list[str]:
-    """Return a warning for each host-specific word in the pattern's spec that all copies would repeat."""
+    """Return a warning if the machine of `--like` has its own name or address in other fields of its spec.
+
+    `5spot init` copies those fields to every host unchanged, although they belong to one host.
+    """
     return [
         warning(
             f"the pattern's spec contains {word}, and so do the copies; "
@@ -193,7 +220,10 @@ def _copy_notes(pattern: FleetPattern) -> list[str]:
 
 
 def _memory_notes(pattern: FleetPattern) -> list[str]:
-    """Return notes on the owner's memory, such as that pods may take all of it if none is reserved."""
+    """Return notes on the owner's memory, such as that pods may take all of it if none is reserved.
+
+    `pattern` has the machine of Cluster API that `5spot init` copies for each host.
+    """
     spec = pattern.machine["spec"]
     if (notes := owner_first_notes(pattern.machine)) or reserves_memory(spec["bootstrapSpec"]):
         return notes
@@ -201,7 +231,11 @@ def _memory_notes(pattern: FleetPattern) -> list[str]:
 
 
 def _require_labels(sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, str]) -> None:
-    """Fail with a usage error if a column for a label is empty, or two columns give the same label key."""
+    """Fail with a usage error if a column for a label is empty, or two columns give the same label key.
+
+    `labels` are the columns of the sheet that become labels of the machines. `mapped` has those that
+    `--column` names, so that the error can name the right option.
+    """
     filled = filled_columns(sheet.rows)
     keys: dict[str, str] = {}
     for name in labels:

@@ -41,6 +41,10 @@ def election_options(default_name: str) -> Callable[[F], F]:
     """
 
     def seconds(flag: str, default: float, of_finos: str, text: str) -> Callable[[F], F]:
+        """Return an option for one duration of the leader election, with the help `text`.
+
+        `of_finos` is the environment variable that finos/5-spot uses for it. It is accepted beside ours.
+        """
         return setting(
             f"--{flag}",
             type=SECONDS,
@@ -106,6 +110,7 @@ def election_options(default_name: str) -> Callable[[F], F]:
             retry_period: float,
             **others: Any,
         ) -> Any:
+            """Call the command with one `election` argument instead of the options of the leader election."""
             from fivespot.adapters.kube.runtime.manager import Election  # noqa: PLC0415 - not for --help
 
             election = Election(
@@ -135,6 +140,7 @@ def _refuse_shares(_context: click.Context, _option: click.Parameter, value: str
 
 
 def _timing(lease_duration: float, renew_deadline: float, retry_period: float) -> "Timing":
+    """Return the durations of the leader election, in seconds; fail with a usage error if one is invalid."""
     from fivespot.adapters.kube.runtime.election.election_state import Timing  # noqa: PLC0415 - not for --help
 
     try:

@@ -25,6 +25,7 @@ class Typed(click.ParamType[T]):
     """A click parameter type whose text is parsed by a function of `core/typed_time.py`."""
 
     def __init__(self, name: str, parse: Callable[[str], T]) -> None:
+        """Create a click type that `--help` calls `name`. `parse` reads a value, or raises InvalidSpec."""
         self.name = name
         self._parse = parse
 
@@ -37,7 +38,10 @@ class Typed(click.ParamType[T]):
 
 
 def present() -> datetime:
-    """Return the current time in whole seconds; after `follow_clock` on a sandbox, the sandbox's time."""
+    """Return the current time in whole seconds; after `follow_clock` on a sandbox, the sandbox's time.
+
+    Commands use this instead of `datetime.now`, because the cluster of `5spot sandbox` has a simulated clock.
+    """
     ctx = click.get_current_context(silent=True)
     of_sandbox: datetime | None = ctx.meta.get(_SANDBOX_TIME) if ctx else None
     return (of_sandbox or datetime.now(UTC)).replace(microsecond=0)

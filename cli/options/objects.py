@@ -30,6 +30,10 @@ class ObjectName(click.ParamType[str]):
     name = "name"
 
     def __init__(self, what: str, longest: int, *, dots: bool = True) -> None:
+        """Create a click type for names of at most `longest` characters, with or without dots.
+
+        `what` names the kind of object in the error message, such as `a namespace`.
+        """
         self._what = what
         self._longest = longest
         self._dots = dots
@@ -51,7 +55,7 @@ class MachineName(ObjectName):
     name = "machine"
 
     def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> str:
-        """Return the name, or fail with a usage error."""
+        """Return `NAME` or `NAMESPACE/NAME`, without kubectl's prefix `sm/`; or fail with a usage error."""
         *before, name = str(value).split("/")
         if before and _is_machine_kind(before[0]):
             del before[0]

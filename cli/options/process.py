@@ -49,6 +49,7 @@ def process_options(command: F) -> F:
     """Add `--kubeconfig`, `--log-level`, `--metrics-port` and so on. The command gets them as `process`."""
 
     def port(flag: str, default: int, variable: str, shown: str) -> Callable[[F], F]:
+        """Return the option for the port that serves the paths `shown`. `default` applies only in a pod."""
         return setting(
             flag,
             type=click.IntRange(0, 65535),
@@ -88,6 +89,7 @@ def process_options(command: F) -> F:
 
     @functools.wraps(command)
     def gathered(**given: Any) -> Any:
+        """Call the command with one `process` argument instead of the options for cluster, log and ports."""
         process = {field.name: given.pop(field.name) for field in attrs.fields(ProcessOptions)}
         return command(process=ProcessOptions(**process), **given)
 
@@ -106,6 +108,10 @@ def _or_rust_variable(
     """
 
     def choose(context: click.Context, option: click.Parameter, given: str) -> str:
+        """Return the option's value if the user has set it; else the value in `variable`, if that has one.
+
+        `variable` has the syntax of RUST_LOG. Its entry for `five_spot` wins over the one without a module.
+        """
         if context.get_parameter_source(option.name or "") is not ParameterSource.DEFAULT:
             return given
         entries = (entry.strip().rpartition("=") for entry in os.environ.get(variable, "").lower().split(","))

@@ -25,6 +25,7 @@ class Actions:
     """
 
     def __init__(self, gateway: Gateway, clock: Clock) -> None:
+        """Prepare to act on the sandbox's cluster. `_deleted` keeps deleted providers, to restore them."""
         self._gateway = gateway
         self._clock = clock
         self._deleted: dict[tuple[str, str, str], tuple[Resource, Object]] = {}
@@ -32,7 +33,8 @@ class Actions:
     async def start_program(self, key: Key) -> str:
         """Request a reclaim, as the node agent does when the owner starts a program.
 
-        With `awayFor`, it matters how long the program runs, so it runs until the next call.
+        With `awayFor`, it matters how long the program runs, so it runs until the next call. `key` has the
+        namespace and the name of the machine. The result is a sentence for the user.
         """
         machine = read_machine(await self._gateway.get(MACHINES, *key))
         if (away_for := machine.intent.away_for) is not None:
@@ -47,7 +49,10 @@ class Actions:
         return f"the owner of {key[1]} has started {_PROGRAM}"
 
     async def _toggle_owner(self, node: str) -> bool:
-        """Let the owner of a plain Node arrive or leave. Return whether the owner is there now."""
+        """Let the owner of a plain Node arrive or leave. Return whether the owner is there now.
+
+        A sandbox has no real hosts; its simulated agent reads the owner's presence from this annotation.
+        """
         found = await self._gateway.get(NODES, None, node)
         arrives = OWNER_PRESENT not in found["metadata"].get("annotations", {})
         patch = {"metadata": {"annotations": {OWNER_PRESENT: "true" if arrives else None}}}
@@ -55,7 +60,7 @@ class Actions:
         return arrives
 
     async def release(self, key: Key) -> str:
-        """Let a reclaimed machine join again."""
+        """Let the reclaimed machine `key` (namespace, name) join again; return a message for the user."""
         out = reclaimed(read_machine(await self._gateway.get(MACHINES, *key)))
         if out is None:
             return f"{key[1]} is not out after a reclaim: nothing to release"
@@ -64,18 +69,25 @@ class Actions:
         return f"{key[1]} is released: its schedule decides again"
 
     async def switch(self, key: Key) -> str:
-        """Turn the kill switch on or off."""
+        """Toggle the kill switch of the machine `key` (namespace, name); return a message for the user."""
         on = not (await self._gateway.get(MACHINES, *key))["spec"].get("killSwitch")
         await self._gateway.merge_patch(MACHINES, *key, {"spec": {"killSwitch": on}})
         return f"spec.killSwitch of {key[1]} is {str(on).lower()}"
 
     async def break_provider(self, key: Key) -> str:
-        """Delete the provider of a machine, so that its answer cannot be read; or create it again."""
+        """Delete the provider of a machine, so that its answer cannot be read; or create it again.
+
+        The sandbox shows with this that machines stay as they are in an outage. Return a sentence for the
+        user.
+        """
         reference: Mapping[str, Any] = (await self._gateway.get(MACHINES, *key))["spec"]["schedule"]
         return await self.toggle_provider((reference["kind"], key[0], reference["name"]))
 
     async def toggle_provider(self, named: tuple[str, str, str]) -> str:
-        """Delete the provider with this kind, namespace and name; or create it again."""
+        """Delete the provider with this kind, namespace and name; or create it again.
+
+        This simulates the start and the end of a provider's outage. Return a sentence for the user.
+        """
         kind, namespace, name = named
         if (deleted := self._deleted.pop(named, None)) is not None:
             resource, body = deleted

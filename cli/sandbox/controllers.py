@@ -117,7 +117,11 @@ async def _work(
     manifests: Manifests,
     delays: Delays,
 ) -> None:
-    """Run the machine controller, the providers and the stand-ins of the sandbox, until cancelled."""
+    """Run the machine controller, the providers and the stand-ins of the sandbox, until cancelled.
+
+    The stand-ins simulate Cluster API, the hosts and their agents; `delays` says how long hosts take to start
+    and stop. They use the client `others`, and the controllers use `gateway`.
+    """
     # No resync: a virtual week would spend most of its time on a thousand of them.
     controllers: list[Controller] = [
         MachineController(
@@ -139,7 +143,10 @@ async def _work(
 
 @contextlib.contextmanager
 def _written(file: Path | None, text: str) -> Iterator[Path]:
-    """Write a new file that only this user can read, and delete it at the end."""
+    """Write the sandbox's kubeconfig to a new file that only this user can read; delete it at the end.
+
+    If `file` is None, use a temporary one. An existing file is refused, so that no real kubeconfig is lost.
+    """
     with contextlib.ExitStack() as stack:
         if file is None:
             file = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="5spot-"))) / "kubeconfig"

@@ -29,7 +29,10 @@ def examples() -> tuple[str, ...]:
 async def play(
     events: Iterable[ScriptEvent], actions: Actions, clock: Clock, report: Callable[[str], None]
 ) -> None:
-    """Perform the events of SCRIPT at their times, and then wait until cancelled."""
+    """Perform the demo's reclaim, release and provider outage at their times; then wait until cancelled.
+
+    `report` gets a sentence about each event. This never returns, because that would end the sandbox.
+    """
     for event in events:
         await clock.sleep_until(event.at)
         try:

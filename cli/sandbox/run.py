@@ -58,7 +58,11 @@ class SandboxOptions:
 
 
 def run(options: SandboxOptions, manifests: Manifests) -> int:
-    """Run a sandbox, and return the exit status."""
+    """Run a sandbox, and return the exit status.
+
+    On a terminal, it shows the live table. Otherwise it prints the changes as lines, and without `--speed`
+    the simulated clock jumps from one event to the next.
+    """
     clock = VirtualClock(options.start)
     on_terminal = sys.stdin.isatty() and sys.stdout.isatty()
     selector = IdleSelector(clock, options.speed or (_SPEED if on_terminal else None))
@@ -68,7 +72,10 @@ def run(options: SandboxOptions, manifests: Manifests) -> int:
 async def _shown(
     options: SandboxOptions, manifests: Manifests, clock: VirtualClock, selector: IdleSelector
 ) -> int:
-    """Run the sandbox with the live table, until the user quits or `options.length` has passed."""
+    """Run the sandbox with the live table, until the user quits or `options.length` has passed.
+
+    `selector` advances the simulated `clock`. Return the exit status, which is 0.
+    """
     end = later(options.start, options.length) if options.length is not None else None
     async with sandbox(clock, manifests, options.kubeconfig, _DELAYS) as here:
         stop = _signalled()
@@ -89,7 +96,11 @@ async def _shown(
 async def _told(
     options: SandboxOptions, manifests: Manifests, clock: VirtualClock, selector: IdleSelector
 ) -> int:
-    """Run the sandbox for `options.length`, or a day, and print what happens. Return the exit status."""
+    """Run the sandbox for `options.length`, or a day, and print what happens. Return the exit status.
+
+    This is the mode without a terminal. Without `--speed`, the phases are compared with a simulation of the
+    same manifests, and the status is 1 if they differ. `selector` advances the simulated `clock`.
+    """
     begun = time.monotonic()
     end = later(options.start, options.length or _DAY)
     expected = simulate(manifests.fleet, start=options.start, end=end, delays=_DELAYS, script=options.script)
@@ -112,6 +123,10 @@ async def _told(
 
 
 def _introduce(here: Sandbox, options: SandboxOptions) -> None:
+    """Print the first lines of a sandbox: what is simulated, and which objects were added or skipped.
+
+    With `--speed` or `--write-kubeconfig`, also print the kubectl command that watches the machines.
+    """
     click.echo(
         "5-Spot's controllers run on a cluster in this process. Cluster API and the hosts are simulated."
     )
@@ -139,7 +154,9 @@ async def _until(
 ) -> None:
     """Run the awaitables of `work` until one of them ends, or the clock reaches `end`; cancel the rest.
 
-    If one of them or a controller has failed, raise its error.
+    If one of them or a controller has failed, raise its error. `here` is the running sandbox. At the end,
+    `selector` lets the simulated clock jump from deadline to deadline, so that the controllers can stop at
+    once.
     """
     tasks: list[asyncio.Future[Any]] = [
         asyncio.ensure_future(part) for part in (*work, *([clock.sleep_until(end)] if end else []))
@@ -157,13 +174,17 @@ async def _until(
 
 
 def _timezones(fleet: Fleet) -> dict[str, str]:
-    """Return the time zone of each machine's provider."""
+    """Return the time zone of each machine's provider, or UTC, by `namespace/name`, to show local times."""
     providers = Providers(fleet.providers)
     zones = {key: providers.timezone(key) for key in providers}
     return {machine.key: zones.get(machine.provider_key or ("", "", ""), "UTC") for machine in fleet.machines}
 
 
 def _totals(expected: Run, phases: Phases, seconds: float) -> str:
+    """Return the sandbox's summary line: the machines, their hours in phase Active, and the phase changes.
+
+    `expected` is the simulation of the same time range, and `seconds` is the real time that the run took.
+    """
     active = phases.hours_active(expected.end)
     changes = sum(len(seen) for seen in phases.seen.values())
     return (
@@ -173,7 +194,11 @@ def _totals(expected: Run, phases: Phases, seconds: float) -> str:
 
 
 def _judge(expected: Run, phases: Phases) -> int:
-    """Print the machines that did not do what their schedules say. Return the exit status."""
+    """Print the machines that did not do what their schedules say. Return the exit status.
+
+    `phases` has what the real controllers did in the sandbox, and `expected` is the simulation of the same
+    manifests. They are compared only after the first join, because a simulation begins with joined machines.
+    """
     settled = later(expected.start, _DELAYS.provision + _DELAYS.join + _TOLERANCE)
     deviating = deviations(expected, phases.seen, settled=settled, tolerance=_TOLERANCE)
     if not deviating:

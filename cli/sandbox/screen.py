@@ -47,6 +47,11 @@ class Screen:
         quit_: Callable[[], None],
         timezones: Mapping[str, str],
     ) -> None:
+        """Prepare the live table of the sandbox `here`, and bind keyboard keys to actions on a machine.
+
+        `selector` sets the speed of the simulated `clock`. `quit_` is called when the user presses q.
+        `timezones` has the zone of each machine, by `namespace/name`.
+        """
         self._clock = clock
         self._selector = selector
         self._quit = quit_
@@ -63,7 +68,7 @@ class Screen:
         }
 
     async def run(self) -> None:
-        """Show the table until cancelled."""
+        """Redraw the live table, with Events and warnings below it, and handle keys, until cancelled."""
         screen = console()
         quiet = self._store.listen(self._changed)
         with (
@@ -90,6 +95,11 @@ class Screen:
             self.report(f"{regarding.get('name')} {change.new.get('reason')}: {note}")
 
     def _pressed(self, key: bytes) -> None:
+        """Handle a key press: quit, select a row, pause, change the speed, or act on the selected machine.
+
+        An action sends API requests, so it runs as a task. `_doing` keeps that task from being garbage
+        collected.
+        """
         if key == b"q":
             self._quit()
         elif key in (_UP, _DOWN):
@@ -106,10 +116,12 @@ class Screen:
             task.add_done_callback(self._doing.discard)
 
     def _run_at(self, speed: float) -> None:
+        """Run the simulated clock at `speed` times real time, and show that in the heading. 0 pauses it."""
         self._view.speed = speed
         self._selector.set_speed(speed)
 
     async def _do(self, action: Callable[[Key], Awaitable[str]], machine: Key) -> None:
+        """Run the action of a key press on a machine, and show its result or its error below the table."""
         try:
             self.report(await action(machine))
         except FivespotError as error:
@@ -124,6 +136,7 @@ def _single_keys(pressed: Callable[[bytes], None]) -> Iterator[None]:
     before = termios.tcgetattr(keyboard)
 
     def read() -> None:
+        """Pass each waiting key press to `pressed`. An arrow key is an escape sequence of three bytes."""
         data = os.read(keyboard, 64)
         while data:
             length = len(_UP) if data.startswith(b"\x1b[") else 1

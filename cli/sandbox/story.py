@@ -22,7 +22,7 @@ _SAME_TIME: Final = timedelta(seconds=1)
 
 
 def names_by_kind(documents: Iterable[Mapping[str, Any]]) -> str:
-    """Return the kinds and names of objects."""
+    """Return the names of objects for a message, grouped by kind, such as `Secret a, b; Cluster c`."""
     kinds: dict[str, list[str]] = {}
     for document in documents:
         name = (document.get("metadata") or {}).get("name") or "without a name"
@@ -45,7 +45,7 @@ class Story:
     _left: int = 0
 
     def add(self, change: PhaseChange) -> None:
-        """Add a change. `run` prints it."""
+        """Queue a machine's phase change. `run` prints it together with the others of the same instant."""
         self._together.append(change)
         self._news.set()
 
@@ -71,6 +71,10 @@ class Story:
             click.echo(f"  and {counted(self._left, 'more change')}")
 
     def _print(self) -> None:
+        """Print the queued phase changes; machines with the same time zone, phase and cause share a line.
+
+        After `_LINES` lines, only count the changes, so that the output fits on a screen.
+        """
         groups = grouped(
             self._together, lambda it: (self.timezones.get(it.machine, "UTC"), it.phase, it.reason)
         )

@@ -51,6 +51,7 @@ class _Shortened:
     text: Text
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        """Render the text on one line. If it is too long, end it after a whole word; rich cuts words."""
         text = self.text.copy()
         room = options.max_width
         if text.cell_len > room and (end := text.plain.rfind(" ", 0, room - 1)) > 0:
@@ -84,7 +85,7 @@ class View:
         return sorted(self.store.items(MACHINES), key=lambda entry: natural_order("/".join(entry[0])))
 
     def select(self, by: int) -> None:
-        """Move the selection."""
+        """Move the highlighted row down by `by` rows, or up if it is negative, but not out of the table."""
         self.selected = max(0, min(self.selected + by, len(self.machines()) - 1))
 
     def key(self) -> Key | None:
@@ -94,7 +95,10 @@ class View:
         return machines[self.selected][0] if machines else None
 
     def render(self, now: datetime, width: int, height: int) -> RenderableType:
-        """Return the screen for a terminal of this size."""
+        """Return the sandbox's screen for a terminal of this size: clock, machines, last Events and key help.
+
+        If not all machines fit, show the rows around the selected one.
+        """
         machines = self.machines()
         self.selected = min(self.selected, max(0, len(machines) - 1))
         lines = max(_TOLD // 2, min(_TOLD, height - _FRAME - len(machines)))
@@ -127,6 +131,11 @@ class View:
         width: int,
         names: Mapping[Key, str],
     ) -> Table:
+        """Return the table of the visible machines, `rows`, with the selected one highlighted.
+
+        `first` is the position of the first row among all machines. `names` has the name to show for each
+        machine, and `width` is that of the terminal.
+        """
         table = Table(box=None, pad_edge=False, expand=True, header_style="bold dim")
         shared: dict[str, Any] = {"no_wrap": True, "overflow": "ellipsis"}
         table.add_column("MACHINE", width=max(map(len, ["MACHINE", *names.values()])), **shared)
@@ -146,7 +155,10 @@ class View:
         return table
 
     def _next(self, item: Object, now: datetime, *, wide: bool) -> str:
-        """Return when the answer of the provider changes, in its own time zone."""
+        """Return the cell NEXT CHANGE of the machine `item`: how soon the answer of its provider changes.
+
+        If the terminal is `wide`, add the local time in the provider's zone. Empty if no change is announced.
+        """
         if not (at := part(item, "status").get("nextTransition")):
             return ""
         schedule = item["spec"]["schedule"]
@@ -191,6 +203,10 @@ def _why(item: Object) -> Text:
 
 
 def _summary_line(machines: Sequence[tuple[Key, Object]], rows: str) -> Text:
+    """Return the line above the table: how many machines are in each phase, or have an unreadable provider.
+
+    `rows` is appended. It says which rows are visible, if not all fit.
+    """
     phases = Counter(part(item, "status").get("phase") or "new" for _, item in machines)
     broken = sum(bool(_provider_fault(item)) for _, item in machines)
     return Text.assemble(

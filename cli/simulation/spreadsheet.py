@@ -13,7 +13,10 @@ _BATCH: Final = 1000
 
 
 def print_records(run: Run) -> None:
-    """Print a header, and a line for each record. Times are RFC 3339 in UTC."""
+    """Print a simulation as CSV: a header, and a line for each phase of each machine.
+
+    Times are RFC 3339 in UTC. Lines are written in batches, so that the whole text is never in memory.
+    """
     lines = (csv_line(record.values()) for record in records_of(run))
     click.echo(csv_line(columns_of(run)))
     while batch := list(islice(lines, _BATCH)):

@@ -19,7 +19,7 @@ from fivespot.core.zones import zone
 
 
 def print_run(run: Run, output: str, display_tz: str | None) -> None:
-    """Print a run as `table`, `json` or `yaml`."""
+    """Print a simulation as `table`, `json` or `yaml`: each machine with its phase changes."""
     if output != "table":
         frame = as_json(attrs.evolve(run, machines=()))
         entries = _texts(run, lambda story: entry_text(story_as_json(story), output))
@@ -28,6 +28,7 @@ def print_run(run: Run, output: str, display_tz: str | None) -> None:
     zones = {(story.kind, story.namespace, story.name): story.timezone for story in run.providers}
 
     def table(story: MachineStory) -> str:
+        """Return the text of one machine's simulated history, with the time zone of its provider."""
         known = zones.get(story.provider) if story.provider else None
         return "\n".join(_story_as_lines(story, run.end, known, display_tz))
 
@@ -37,7 +38,10 @@ def print_run(run: Run, output: str, display_tz: str | None) -> None:
 
 
 def remarks_of(run: Run, display_tz: str | None) -> Iterator[str]:
-    """Yield the run's warnings, and the local time of each event of its script."""
+    """Yield the lines that `5spot simulate` prints on standard error: warnings, and the events of `--script`.
+
+    Each event has its local time, so that the user can check it. An event without an effect is a warning.
+    """
     yield from map(warning, run.warnings)
     for event in run.script:
         text = f"{clock(event.at, zone(display_tz or event.timezone))}  {event}"
@@ -56,6 +60,10 @@ def _texts(run: Run, render: Callable[[MachineStory], str]) -> Iterator[str]:
 
 
 def _summary(run: Run, display_tz: str | None) -> list[str]:
+    """Return the end of the table of `5spot simulate`: a line of totals.
+
+    If there are no machines, the answers of each provider come before it.
+    """
     lines: list[str] = []
     if not run.machines:
         for provider in run.providers:
@@ -73,7 +81,12 @@ def _summary(run: Run, display_tz: str | None) -> list[str]:
 def _story_as_lines(
     story: MachineStory, end: datetime, timezone: str | None, display_tz: str | None
 ) -> list[str]:
-    """Return the heading and the table of one machine's phase changes and notices."""
+    """Return the heading and the table of one machine's phase changes and notices.
+
+    `story` is the machine's simulated history until `end`; a `+` marks the phase that lasts beyond it. A
+    notice is the time before a removal in which the Node takes no new pods. `timezone` is the provider's;
+    None if the manifests lack the provider.
+    """
     named = f"{story.provider[0]}/{story.provider[2]}" if story.provider else "no provider"
     where = f"({timezone})" if timezone is not None else "(not among the documents)"
     local = zone(display_tz or timezone or "UTC")
@@ -109,6 +122,7 @@ def _story_as_lines(
 
 @functools.lru_cache(maxsize=4096)
 def _times(at: datetime, local: tzinfo) -> tuple[str, str]:
+    """Return the cells UTC and LOCAL of an instant. They are cached: many machines change together."""
     return format_instant(at), clock(at, local)
 
 

@@ -15,7 +15,7 @@ from fivespot.core.zones import zone
 def print_verdicts(
     machines: tuple[Explanation, ...], providers: tuple[Answer, ...], output: str, display_tz: str | None
 ) -> None:
-    """Print the verdicts as `table`, `json` or `yaml`."""
+    """Print `simulate --at` as `table`, `json` or `yaml`: the machines' targets, the providers' answers."""
     if output != "table":
         at = (machines or providers)[0].at
         value = {
@@ -39,6 +39,7 @@ _PROVIDERS = ("PROVIDER", "KIND", "MACHINES", "DECIDED BY", "VERDICT", *_UNTIL, 
 
 
 def _machine_row(found: Explanation, display_tz: str | None) -> tuple[str, ...]:
+    """Return a machine's row of `simulate --at`: whether it should be up, by which rule, how long and why."""
     return (
         found.machine,
         "up" if found.target.up else "down",
@@ -50,6 +51,7 @@ def _machine_row(found: Explanation, display_tz: str | None) -> tuple[str, ...]:
 
 
 def _provider_row(found: Answer, display_tz: str | None) -> tuple[str, ...]:
+    """Return a provider's row of `simulate --at`: its answer, until when that lasts, and why."""
     how = "according to its status" if found.decided_by == STORED else found.why
     return (
         f"{found.namespace}/{found.name}",
@@ -63,6 +65,7 @@ def _provider_row(found: Answer, display_tz: str | None) -> tuple[str, ...]:
 
 
 def _until(at: datetime | None, timezone: str) -> tuple[str, str]:
+    """Return the cells UNTIL (UTC) and UNTIL (LOCAL); dashes if no end is known."""
     return (format_instant(at), clock(at, zone(timezone))) if at is not None else ("-", "-")
 
 
@@ -75,6 +78,7 @@ def verdict_text(found: Explanation | Answer) -> str:
 
 
 def _machine_as_json(found: Explanation) -> dict[str, Any]:
+    """Return a machine's entry in the JSON or YAML of `simulate --at`."""
     namespace, _, name = found.machine.partition("/")
     return {
         "namespace": namespace,
@@ -88,6 +92,7 @@ def _machine_as_json(found: Explanation) -> dict[str, Any]:
 
 
 def _provider_as_json(found: Answer) -> dict[str, Any]:
+    """Return a provider's entry in the JSON or YAML of `simulate --at`."""
     return {
         "kind": found.kind,
         "namespace": found.namespace,

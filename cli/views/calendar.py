@@ -19,7 +19,10 @@ _RULER: Final = " " * 12 + "".join(f"{hour:02}    " for hour in range(0, 24, 3))
 
 
 def print_calendar(run: Run, display_tz: str | None) -> None:
-    """Print each group in the zone of its schedule, or in `display_tz`; then the legend and the total."""
+    """Print a simulation as calendars with a row for each day; then the legend and the total.
+
+    Machines that behave alike share a calendar. It is in the zone of their schedule, or in `display_tz`.
+    """
     out = console()
     groups = timelines(run)
     used = set[Cell]()
@@ -49,6 +52,7 @@ def print_calendar(run: Run, display_tz: str | None) -> None:
 
 
 def _heading(group: Timeline, timezone: str) -> Text:
+    """Return the heading of the calendar of machines that behave alike: schedule, names and hours lent."""
     machines = (
         f"{counted(len(group.names), 'machine')}: {name_ranges(group.names)}" if group.names else "no machine"
     )
@@ -59,6 +63,10 @@ def _heading(group: Timeline, timezone: str) -> Text:
 
 
 def _line(row: DayRow) -> Text:
+    """Return one day of the calendar: its date, a symbol for each half hour, and the hours lent.
+
+    A change of the clock on that day, as for daylight saving time, is added at the end.
+    """
     line = Text(f"{day_name(row.day.date)}  ")
     for cell, alike in groupby(row.cells):
         symbol, style = SYMBOLS[cell]

@@ -129,6 +129,7 @@ def as_json(found: Difference) -> dict[str, Any]:
 
 
 def _gain_as_json(found: Difference | ChangedDay) -> dict[str, float]:
+    """Return the JSON fields for the lent hours that a change of manifests adds and removes."""
     return {"hoursGained": round(found.hours_gained, 4), "hoursLost": round(found.hours_lost, 4)}
 
 
@@ -137,7 +138,11 @@ def _spans_as_json(spans: Sequence[Interval]) -> list[dict[str, str]]:
 
 
 def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, str]]:
-    """Group the machines by their reason, and yield the names and the reason of at most `limit` groups."""
+    """Group the machines by their reason, and yield the names and the reason of at most `limit` groups.
+
+    `machines` maps each machine to its reason. The largest groups come first. If there are too many, the last
+    one has all the others, so that the report of a large fleet stays short.
+    """
     groups = grouped(machines, lambda key: machines[key])
     found = sorted(groups.items(), key=lambda group: -len(group[1]))
     if len(found) > limit:
@@ -173,11 +178,13 @@ def _loss_title(found: Difference) -> str:
 
 
 def _range(found: Difference) -> str:
+    """Return the report's time range, and whether its hours assume that the owners are away."""
     start, end = (moment(at, found.timezone, year=True) for at in (found.start, found.end))
     return f"{start} to {end} ({found.timezone}){if_away(found.awaits_owners)}"
 
 
 def _hours(found: Difference) -> str:
+    """Return the report's line on the lent machine-hours: how many the change gains and loses."""
     if not found.days:
         return f"Machine-hours: {amount(found.hours_after)}, and no day changes"
     return (
@@ -187,6 +194,10 @@ def _hours(found: Difference) -> str:
 
 
 def _row(changed: ChangedDay, limit: int) -> tuple[str, ...]:
+    """Return a day's cells in the table of `5spot diff`: day, machines, hours gained, hours lost, and when.
+
+    The last cell has at most `limit` local intervals, such as `+18:00..19:00` for gained time.
+    """
     day = changed.day
     local = zone(changed.day.timezone)
     spans = sorted([*((span, "+") for span in changed.gained), *((span, "-") for span in changed.lost)])
@@ -205,7 +216,10 @@ def _row(changed: ChangedDay, limit: int) -> tuple[str, ...]:
 
 
 def _remarks(found: Difference, limit: int, quoted: Quote) -> Iterator[str]:
-    """Yield the lines on added, removed and edited objects, on edited fields, and on changed labels."""
+    """Yield the lines on added, removed and edited objects, on edited fields, and on changed labels.
+
+    `limit` shortens the lists of names. `quoted` escapes a user's text for the output format.
+    """
     for title, names in (
         ("Added", found.added),
         ("Removed", found.removed),
@@ -221,6 +235,10 @@ def _remarks(found: Difference, limit: int, quoted: Quote) -> Iterator[str]:
 
 
 def _warnings(found: Difference, limit: int, quoted: Quote) -> Iterator[str]:
+    """Yield the warnings of `5spot diff`: first those on guessed results of the apply, then `limit` others.
+
+    If some are left out, a last line points to the JSON. `quoted` escapes a text for the output format.
+    """
     yield from (
         f"Warning: {quoted(one_line(text))}" for text in (*found.guesses[:_MANY], *found.warnings[:limit])
     )

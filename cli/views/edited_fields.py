@@ -34,13 +34,19 @@ class _Row(NamedTuple):
 
 
 def loss_lines(found: Difference, quoted: Quote) -> list[str]:
-    """Return a line for each lost protection. Machines with the same loss share it."""
+    """Return a line for each protection of an owner that the change removes or weakens.
+
+    Machines with the same loss share a line. `quoted` escapes a user's text for the output format.
+    """
     rows = (_Row("", "", key, *it) for key, losses in found.lost_protection.items() for it in losses)
     return _fitted(rows, (100, 10, 1), quoted)
 
 
 def field_lines(found: Difference, quoted: Quote) -> list[str]:
-    """Return a line for each edited field, except labels of machines: the lines `Labels of` report those."""
+    """Return a line for each edited field, except labels of machines: the lines `Labels of` report those.
+
+    The lines are for `5spot diff`. `quoted` escapes a user's text for the output format.
+    """
     rows = (
         _Row("Field of ", kind, name, it.field, _old_and_new(it))
         for (kind, name), edits in found.fields.items()
@@ -55,6 +61,9 @@ def _fitted(rows: Iterable[_Row], limits: Sequence[int], quoted: Quote) -> list[
 
     Each of `limits` is tried in turn as the number of lines per field. Only if the last one does not fit
     either are whole fields left out.
+
+    The report of `5spot diff` must fit into a comment on GitHub. A row is one edit or lost protection of one
+    object; equal rows of several objects share a line. `quoted` escapes a user's text.
     """
     alike = grouped(rows, lambda it: (it.kind, it.field, it.text)).values()
     fields = grouped(alike, lambda it: (it[0].kind, _INDEX.sub("[]", it[0].field)))
@@ -73,9 +82,13 @@ def _fitted(rows: Iterable[_Row], limits: Sequence[int], quoted: Quote) -> list[
 
 
 def _of_field(field: str, groups: list[list[_Row]], limit: int, quoted: Quote) -> Iterator[str]:
-    """Yield a line for each of the `limit` most frequent edits of a field, and one line for the rest."""
+    """Yield a line for each of the `limit` most frequent edits of a field, and one line for the rest.
+
+    Each of `groups` is one edit, with a row for each object that has it. `quoted` escapes a user's text.
+    """
 
     def line(rows: list[_Row], text: str) -> str:
+        """Return the report's line for the objects of `rows`: their kind and names, then the edit `text`."""
         names = one_line(f"{rows[0].kind} {name_ranges({it.name for it in rows}, 6)}")
         # `one_line` would hide an edit of blanks.
         text = "".join(it if it.isprintable() else json.dumps(it)[1:-1] for it in text)
@@ -112,6 +125,7 @@ def _excerpt(text: str, start: int, end: int) -> str:
 
 
 def _value(value: object) -> str:
+    """Return a field's value for the report, as JSON. The placeholder of a secret gets no quotes."""
     if value is None:
         return "(not set)"
     if isinstance(value, list):  # the encoder is fast only for a single text

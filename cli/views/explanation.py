@@ -26,10 +26,14 @@ from fivespot.core.zones import zone
 def as_lines(
     explained: Explanation, timezone: str, warnings: Sequence[str], last_window: str
 ) -> Iterator[str]:
-    """Yield the lines of `5spot explain`: the result, the facts behind it, and the rules by precedence."""
+    """Yield the lines of `5spot explain`: the result, the facts behind it, and the rules by precedence.
+
+    `last_window` says how long the host was lent when it was last offered. Empty facts are left out.
+    """
     local = zone(timezone)
 
     def instant(at: datetime) -> str:
+        """Format a time in UTC and in local time, with its distance from the explained instant."""
         at = at.replace(microsecond=0)
         away = at - explained.at
         far = (
@@ -91,6 +95,10 @@ def _agent(explained: Explanation) -> Iterator[str]:
 
 
 def _provider(explained: Explanation) -> str:
+    """Return the line `provider` of `5spot explain`: its verdict, and whether that is computed or stored.
+
+    If the provider gives no answer, the line says why.
+    """
     verdict = explained.verdict
     if not explained.provider:
         return verdict.message
@@ -113,7 +121,11 @@ def _last_answer(explained: Explanation) -> str:
 
 
 def _next(explained: Explanation, instant: str | None) -> str:
-    """Return what will change the decision, and when."""
+    """Return the line `next` of `5spot explain`: what will change the machine's target, and when.
+
+    `instant` is the formatted time until which the deciding rule applies; None if no end is known.
+    `Decider.HELD` means that the provider's last answer counts, because it is unreadable or unsteady now.
+    """
     provider = explained.provider or "the provider"
     decider = explained.target.decider
     match decider:
@@ -148,7 +160,10 @@ def _next(explained: Explanation, instant: str | None) -> str:
 
 
 def _release(explained: Explanation, instant: str | None) -> str:
-    """Return the ways in which the hold after a reclaim can end, such as by a time or a command."""
+    """Return the ways in which the hold after a reclaim can end, such as by a time or a command.
+
+    `instant` is the formatted time at which the hold ends by itself; None if no such time is known.
+    """
     namespace, _, name = explained.machine.partition("/")
     when = ", ".join(filter(None, ("at the next window" if explained.rejoin else None, instant)))
     ways = (explained.hold_ends, when, f"with: {release_command(namespace, name)}")
@@ -156,6 +171,11 @@ def _release(explained: Explanation, instant: str | None) -> str:
 
 
 def _notice(notice: Notice | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
+    """Yield label and text of the lines of `5spot explain` on the notice: the announced end of the loan.
+
+    A label on the Node announces the end, and a taint keeps new pods away before it. `instant` formats a
+    time. An empty label continues the line above.
+    """
     if notice is None:
         return
     if notice.leaves_at is not None:
@@ -171,6 +191,11 @@ def _notice(notice: Notice | None, instant: Callable[[datetime], str]) -> Iterat
 
 
 def _removal(shutdown: Shutdown | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
+    """Yield label and text of the lines of `5spot explain` on a removal in progress, if there is one.
+
+    They show its deadlines, and the pods that the drain waits for. `instant` formats a time. An empty label
+    continues the line above.
+    """
     if shutdown is None:
         return
     begun = "not started yet" if shutdown.started_at is None else f"since {instant(shutdown.started_at)}"
@@ -188,6 +213,11 @@ def _removal(shutdown: Shutdown | None, instant: Callable[[datetime], str]) -> I
 
 
 def _reclaim(explained: Explanation, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
+    """Yield label and text of the lines of `5spot explain` on the reclaim in the machine's status, if any.
+
+    They say why and when the owner took the host back, and which pods still run. `instant` formats a time. An
+    empty label continues the line above.
+    """
     reclaim = explained.stored.reclaim
     kept = "kept closed" if explained.node else "kept out of the cluster"
     if reclaim is None or reclaim.state is None:
@@ -205,7 +235,7 @@ def _reclaim(explained: Explanation, instant: Callable[[datetime], str]) -> Iter
 
 
 def as_json(explained: Explanation) -> dict[str, object]:
-    """Return the document of `-o json`."""
+    """Return the document of `5spot explain -o json`: the machine's target, and the facts behind it."""
     shutdown = explained.stored.shutdown
     reclaim = explained.stored.reclaim
     return {

@@ -49,7 +49,10 @@ def window_name(window: Period, timezone: str) -> str:
 
 
 def last_window_line(history: MachineHistory, timezone: str) -> str:
-    """Return the last window of a machine in one line; empty without one."""
+    """Return a line for `5spot explain`: how long the host was lent when it was last offered, and why not.
+
+    It is empty if the machine has no such window on record.
+    """
     if (last := history.last_window) is None:
         return ""
     why = why_not_lent(history)
@@ -58,7 +61,10 @@ def last_window_line(history: MachineHistory, timezone: str) -> str:
 
 
 def fleet_table(report: HistoryReport) -> Iterator[str]:
-    """Yield the lines of a table with the last windows of each machine, the worst machine first."""
+    """Yield the lines of a table with the last windows of each machine, the worst machine first.
+
+    This is the default view of `5spot history`. A window is a stretch of time in which a host was offered.
+    """
     marks = _MARKS if _has_unicode() else _ASCII_MARKS
     last = report.last_windows()
     if (sums := total(last)) is not None:
@@ -77,6 +83,11 @@ def fleet_table(report: HistoryReport) -> Iterator[str]:
 def _fleet_row(
     history: MachineHistory, report: HistoryReport, marks: Mapping[WindowOutcome, str]
 ) -> list[str]:
+    """Return a machine's row of `5spot history`: recent windows, hours lent, and why it was not lent.
+
+    A window is a stretch of time in which the host was offered. `marks` has the symbol for each outcome of a
+    window. The hours are those of the last window, and of the month.
+    """
     periods = (history.last_window, history.month(report.month))
     return [
         history.machine,
@@ -87,7 +98,10 @@ def _fleet_row(
 
 
 def windows_table(report: HistoryReport) -> Iterator[str]:
-    """Yield the lines of a table with the recorded windows and months of the report's only machine."""
+    """Yield the lines of a table with the recorded windows and months of the report's only machine.
+
+    A window is a stretch of time in which the host was offered. An `unwatched` one is a gap in the record.
+    """
     (history,) = report.histories
     yield f"{history.machine}, in hours until {moment(report.at, report.timezone)} ({report.timezone})"
     yield ""
@@ -102,7 +116,7 @@ def windows_table(report: HistoryReport) -> Iterator[str]:
 
 
 def month_table(report: HistoryReport) -> Iterator[str]:
-    """Yield the lines of a table with the month's hours of each machine, or of each value of the label."""
+    """Yield the lines of `5spot history --month`: the hours of each machine, or of each value of `--by`."""
     yield _month_line(report)
     yield ""
     names = [report.label.upper(), "HOSTS"] if report.label else ["MACHINE"]
@@ -116,6 +130,10 @@ def month_table(report: HistoryReport) -> Iterator[str]:
 
 
 def _month_line(report: HistoryReport) -> str:
+    """Return the sentence that sums up the month: how many of the offered hours were lent.
+
+    It also counts the `unwatched` hours, in which no controller or provider ran.
+    """
     title = f"{month_name(report.month)} (UTC)"
     sums = report.month_total()
     if sums is None:
@@ -125,19 +143,25 @@ def _month_line(report: HistoryReport) -> str:
 
 
 def _sums(period: Period | None) -> list[str]:
+    """Return the cells with the hours of a window or month, by use, such as lent; dashes without a record."""
     return [hours(getattr(period, use)) if period is not None else "-" for use in _SHOWN_USES]
 
 
 def _why(window: Period) -> str:
+    """Return the cell NOT LENT BECAUSE of a window: the causes, or that it is a gap in the record."""
     return GAP if window.unwatched else "; ".join(causes_of(window))
 
 
 def _faults(period: Period | None) -> str:
+    """Return up to three faults that kept hosts from being lent in the period, in words, for a table cell."""
     return "; ".join(map(fault_in_words, fault_reasons(period)[:3])) if period is not None else ""
 
 
 def _screenful(head: Iterable[str], rows: list[list[str]]) -> Iterator[str]:
-    """Yield the lines of a table. On a terminal, show only the first `_ON_A_SCREEN` rows."""
+    """Yield the lines of a table. On a terminal, show only the first `_ON_A_SCREEN` rows.
+
+    The worst hosts are at the top, and must not scroll out of sight.
+    """
     shown = rows[:_ON_A_SCREEN] if sys.stdout.isatty() else rows
     yield from columns([[*head], *shown])
     if more := len(rows) - len(shown):
@@ -156,7 +180,10 @@ def _has_unicode() -> bool:
 
 
 def as_csv(report: HistoryReport, *, by_month: bool) -> Iterator[str]:
-    """Yield a header, and a line for each window, or for each row of the month. Times are in UTC."""
+    """Yield the lines of `5spot history -o csv`: a header, and a line for each window of each machine.
+
+    With `by_month`, a line has the month's sums of a machine, or of a value of `--by`. Times are in UTC.
+    """
     empty = Period(start=report.month, end=report.month)
     if by_month:
         names = [report.label, "hosts"] if report.label else ["machine"]
@@ -171,7 +198,7 @@ def as_csv(report: HistoryReport, *, by_month: bool) -> Iterator[str]:
 
 
 def as_json(report: HistoryReport) -> dict[str, Any]:
-    """Return all windows and months, and the sums of the month that is shown."""
+    """Return the document of `5spot history -o json`: all windows and months, and the shown month's sums."""
     sums = report.month_total()
     found: dict[str, Any] = {
         "at": format_instant(report.at),
@@ -196,7 +223,10 @@ def as_json(report: HistoryReport) -> dict[str, Any]:
 
 
 def period_as_json(period: Period) -> dict[str, object]:
-    """Return one window or month as a JSON value."""
+    """Return one window or month as a JSON value.
+
+    A window is a stretch in which a host was offered. `seconds` says how its time was used, such as `lent`.
+    """
     return {
         "start": format_instant(period.start),
         "end": format_instant(period.end),

@@ -59,7 +59,10 @@ def page_of_history(report: HistoryReport) -> str:
 
 
 def _totals(report: HistoryReport, sums: Period) -> Iterator[tuple[str, str, str]]:
-    """Yield the name, the figure and the remark of each total."""
+    """Yield the name, the figure and a caption for each headline total of the history page.
+
+    `sums` has the month's seconds of all hosts together.
+    """
     last = report.last_windows()
     yield "Hours lent", f"{sums.lent / 3600:,.0f}", f"of {hours(sums.offered)} offered"
     yield "Share lent", _share(sums.lent, sums.offered), "of the offered time"

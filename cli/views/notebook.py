@@ -27,6 +27,7 @@ class Page:
     height: int
 
     def _repr_html_(self) -> str:
+        """Return the page inside an iframe. Jupyter calls this method to display the value."""
         # The frame keeps the page's style, ids and keys away from the notebook. Without `allow-same-origin`,
         # its script cannot reach the notebook or its server.
         return (

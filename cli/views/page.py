@@ -48,7 +48,10 @@ def page_of(overview: Overview, display_tz: str | None, scope: str = "") -> str:
 def _totals(
     overview: Overview, timezone: str, peak_at: datetime, peak: int
 ) -> Iterator[tuple[str, str, str]]:
-    """Yield the name, the figure and the remark of each total."""
+    """Yield the name, the figure and a caption for each headline total of the fleet's HTML page.
+
+    `peak` is the most machines that are lent at once, and `peak_at` is when that first happens.
+    """
     machines = len(overview.fleet.machines)
     hours = machine_hours(overview.groups)
     average = hours / ((overview.end - overview.start) / timedelta(hours=1))
@@ -68,6 +71,7 @@ def _totals(
 
 
 def _legend(overview: Overview) -> list[tuple[str, str]]:
+    """Return the CSS class and the name of each entry of the page's legend: only those that its bars use."""
     activities = {period.activity for group in overview.groups for period in group.periods}
     used = {*map(style_of, activities), *(UNANSWERED for group in overview.groups if group.unanswered)}
     return [(style, name) for style, name in NAMES_OF_STYLES.items() if style in used]

@@ -32,16 +32,23 @@ class PageData:
     """
 
     def __init__(self, overview: Overview, timezone: str) -> None:
+        """Prepare to encode an overview for the HTML page, on an axis of whole days in `timezone`.
+
+        `_shared` numbers the values that repeat, so that the page stores each of them only once.
+        """
         self._overview = overview
         self._days = local_days(overview.start, overview.end, timezone)
         self._shared: dict[Hashable, int] = {}
 
     def seconds(self, at: datetime) -> int:
-        """Return the seconds from the left end of the axis, which is a local midnight."""
+        """Return an instant's position on the page's time axis: seconds since its first local midnight."""
         return round((at - self._days[0].start).total_seconds())
 
     def as_json(self) -> dict[str, Any]:
-        """Return everything that the script reads."""
+        """Return the data from which page.js draws the timeline: the axis, and a row for each group.
+
+        Times are seconds after `origin`. The rows refer to repeated values by their index in `shared`.
+        """
         overview = self._overview
         explanations = self._overview.explanations()
         groups = [
@@ -61,10 +68,18 @@ class PageData:
         }
 
     def _share(self, value: Hashable) -> int:
-        """Add the value to the list `shared` unless it is there, and return its index."""
+        """Add the value to the list `shared` unless it is there, and return its index.
+
+        The page stores a repeated value only once, which keeps the file of a large fleet small.
+        """
         return self._shared.setdefault(value, len(self._shared))
 
     def _group(self, group: Timeline) -> dict[str, Any]:
+        """Return the data of one row of the page's timeline: machines that behave alike, and their bars.
+
+        `periods` has indexes into the list of shared values. `unanswered` has the times at which the provider
+        has no answer.
+        """
         causes = {period.cause for period in group.periods}
         indexes = {cause: self._share(one_line(cause, _LONGEST_TEXT)) for cause in sorted(causes)}
         return {
@@ -79,10 +94,20 @@ class PageData:
         }
 
     def _period(self, period: ActivitySpan, cause: int) -> int:
+        """Store one bar of the timeline among the page's shared values, and return its index there.
+
+        A bar has its seconds, its CSS class, and `cause`, which is the index of the text that explains it.
+        """
         length = self.seconds(period.end) - self.seconds(period.start)
         return self._share((length, style_of(period.activity), cause))
 
     def _explanation(self, group: Timeline, found: Explanation | None) -> dict[str, Any]:
+        """Return the panel that a click on a row of the page opens: why its machines are up or down.
+
+        `found` explains the row's first machine; it is None for a schedule without machines. `steps` has the
+        rules by precedence, as indexes of shared values. `present` is the CSS class of the state that a live
+        cluster reports.
+        """
         if found is None:
             return {"why": "No machine follows this schedule.", "steps": []}
         wanted = f"{'in' if found.target.up else 'out of'} the cluster"
@@ -110,7 +135,10 @@ class PageData:
         }
 
     def _ticks(self) -> Iterator[tuple[int, int, str, str]]:
-        """Yield the start, the end and the two labels of each column. A column may have several days."""
+        """Yield the start, the end and the two labels of each column of the page's time axis.
+
+        A column may have several days, so that the labels fit on a phone.
+        """
         size = -(-len(self._days) // _TICKS)
         for index in range(0, len(self._days), size):
             days = self._days[index : index + size]

@@ -25,7 +25,10 @@ _MINUTE: Final = timedelta(minutes=1)
 
 
 def as_text(overview: Overview, display_tz: str | None, scope: str, width: int) -> Iterator[Text]:
-    """Yield the lines: the totals, what needs attention, and the next changes. All times are in one zone."""
+    """Yield the lines: the totals, what needs attention, and the next changes. All times are in one zone.
+
+    This is the text of `5spot status`. `scope` names the selection, such as `namespace floor-2`.
+    """
     timezone = display_tz or main_zone(overview.groups)
     machines = counted(len(overview.fleet.machines), "machine")
     yield Text.assemble(
@@ -45,6 +48,7 @@ def as_text(overview: Overview, display_tz: str | None, scope: str, width: int) 
 
 
 def _attention(overview: Overview, width: int) -> Iterator[Text]:
+    """Yield the section of `5spot status` with the problems, and with the checks that could not be made."""
     if overview.attention:
         yield Text("Needs attention", "bold")
         yield from _findings(overview.attention, width)
@@ -58,6 +62,10 @@ def _attention(overview: Overview, width: int) -> Iterator[Text]:
 def _findings(
     findings: Sequence[CheckResult], width: int, mark: tuple[str, str] | None = None
 ) -> Iterator[Text]:
+    """Yield each check result, wrapped at `width`, and below it its fix.
+
+    `mark` is a label with its style. It replaces the label of the result's level, such as `FAIL`.
+    """
     for finding in findings:
         message = one_line(f"{finding.subject}: {finding.message}")
         lines = textwrap.wrap(
@@ -69,6 +77,7 @@ def _findings(
 
 
 def _next_changes(overview: Overview, timezone: str) -> Iterator[Text]:
+    """Yield the section of `5spot status` with the next few times at which machines join or leave."""
     rows = [
         (
             moment(change.at, timezone),

@@ -19,6 +19,11 @@ class StatusScreen:
     """Prints overviews in one format. `scope` says which part of the cluster they show."""
 
     def __init__(self, output: str, display_tz: str | None, scope: str) -> None:
+        """Prepare to print `5spot status` in the format `output`, once or for each refresh of `--watch`.
+
+        `scope` names the selection in the heading, such as `namespace floor-2`. `_printed` remembers the last
+        output, so that a refresh without news appends nothing.
+        """
         self._output = output
         self._display_tz = display_tz
         self._scope = scope
@@ -49,7 +54,10 @@ class StatusScreen:
                 self._console.print(self._text, soft_wrap=True)
 
     def show(self, overview: Overview) -> None:
-        """Show an overview. When appending, skip one that differs from the last only in its time."""
+        """Show the fleet's status: redraw the terminal during `refreshing`, or else print it.
+
+        With `--watch` in a pipe, skip a status that differs from the last only in its time.
+        """
         text = Text("\n").join(as_text(overview, self._display_tz, self._scope, self._console.width))
         self._text = folded_text(text, terminal_width(self._console.file))
         change = next(overview.next_changes(), None)
@@ -69,7 +77,7 @@ class StatusScreen:
         self._printed = facts
 
     def show_failure(self, error: str) -> None:
-        """Say that the last overview is out of date, and why."""
+        """Say that a refresh of `--watch` has failed with `error`, so that the last status is stale."""
         message = f"This status is out of date; retrying: {one_line(error)}"
         if self._live is not None:
             self._live.update(Text.assemble((message, "bold red"), "\n", self._text), refresh=True)

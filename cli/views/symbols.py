@@ -27,7 +27,10 @@ SYMBOLS: Final[Mapping[Cell, tuple[str, str]]] = {
 
 
 def legend(entries: Iterable[tuple[Cell, str]], width: int) -> Text:
-    """Return symbols with their texts. A line ends only between two entries."""
+    """Return the legend of a calendar or a status: the coloured symbol of each activity, with its text.
+
+    Lines are wrapped at `width`, but only between two entries.
+    """
     lines: list[Text] = []
     for cell, text in entries:
         entry = Text.assemble(SYMBOLS[cell], f" {text}")

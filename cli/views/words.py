@@ -82,7 +82,10 @@ def warn_of_outages(outages: Outages) -> None:
 
 
 def outages_as_json(outages: Outages) -> dict[str, object]:
-    """Return the warnings of `warn_of_outages` as JSON fields; none if the Leases show a healthy cluster."""
+    """Return the JSON fields that warn of a stopped controller or provider, and of checks that were not made.
+
+    Empty fields are left out, so there are none if the Leases show a healthy cluster.
+    """
     unchecked = [finding_as_json(each) for each in (*outages.unchecked, *outages.unread_nodes)]
     found = {"warnings": outages.warnings, "unchecked": unchecked}
     return {key: values for key, values in found.items() if values}
