@@ -165,7 +165,7 @@ async def _restarting(once: Callable[[], Awaitable[None]], stop: asyncio.Event) 
 
     A leader that has lost its Lease thus becomes a standby. Only the first start raises its error, unless
     that is a lost Lease, throttling or an unavailable server. A repeated error is logged once, and retried
-    less often if the server responds.
+    less often if the server responds; a lost Lease never counts as repeated.
     """
     from fivespot.adapters.kube.client.errors import LeadershipLost, Throttled, Unavailable  # noqa: PLC0415
 

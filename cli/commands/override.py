@@ -254,7 +254,7 @@ def _told(
     """Return the result message: which override applies now, until when, and whether a rule outranks it.
 
     `own` is the schedule that decides without the override. `is_blocked` selects the text for an outage. In
-    an outage, no controller can act on the override, so that text promises no effect.
+    an outage, no controller can act on the override, and that text says so.
     """
     decides = f"{own.label if own is not None else 'its provider'} decides{stronger_rule(machine)}"
     if override is None:
