@@ -82,6 +82,7 @@ if not TYPE_CHECKING:
 
 
 def __getattr__(name: str) -> object:
+    """Import a public name of the library at its first use, so that the node agent loads little of it."""
     if name not in _HOME:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     value = getattr(importlib.import_module(_HOME[name]), name)

@@ -46,7 +46,7 @@ def is_large(value: object) -> bool:
 
 
 def plain(value: object) -> str | int | float | bool | None:
-    """Return a refused value as a JSON scalar.
+    """Return a value that validation has refused as a JSON scalar, for the JSON output of commands.
 
     Long texts, large integers, NaN and containers become a short text.
     """
@@ -83,6 +83,7 @@ class InvalidSpec(FivespotError):  # noqa: N818 - the design's public name; it s
     """
 
     def __init__(self, field: str, value: Any, remedy: str) -> None:
+        """Take the path of the invalid field, its value, and a sentence that says what to write instead."""
         super().__init__(field, value, remedy)
         self.field = field
         self.value = value

@@ -27,10 +27,10 @@ class FoldedRow(NamedTuple):
 
 
 def rows_of(line: str, width: int) -> list[FoldedRow]:
-    """Split a line into rows of at most `width` characters. A longer word gets a longer row.
+    """Split a line of output into rows of at most `width` characters, so that a terminal breaks no word.
 
-    A shell command stays in one row if it fits. Otherwise its rows end with a backslash, so that a shell
-    joins them.
+    A longer word gets a longer row. Further rows are indented, in a table to its last column. A shell command
+    stays in one row if it fits. Otherwise its rows end with a backslash, so that a shell joins them.
     """
     if len(line.rstrip()) <= width:
         return [FoldedRow("", 0, len(line))]

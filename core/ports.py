@@ -57,20 +57,30 @@ class Observer(Protocol):
     """Reads the management and the child cluster. A part that cannot be read is Unknown; nothing raises."""
 
     def follow(self, machine: MachineView, memory: Memory) -> bool:
-        """Start the watches that the machine needs now. Return whether one of them has not synced yet."""
+        """Start the watches that the machine needs now. Return whether one of them has not synced yet.
+
+        `memory` is what the controller remembers of the machine between reconciles. While the result is true,
+        the reconcile waits for a limited time, so that it does not decide from empty caches.
+        """
 
     def observe(self, machine: MachineView, memory: Memory) -> Observation:
         """Return an observation of the machine from the caches, without an API request."""
 
     async def confirm(self, obs: Observation, parts: Sequence[Part]) -> Observation:
-        """Return the observation with these parts read live."""
+        """Return the observation with these parts read from the API server instead of the caches.
+
+        A decision asks for this before a step that must not rest on stale data.
+        """
 
 
 class Performer(Protocol):
     """Performs actions on the clusters. The next observation shows each change."""
 
     async def perform(self, machine: MachineView, groups: tuple[Group, ...]) -> Outcome:
-        """Perform the groups in order, until a required one fails."""
+        """Send the API requests of a decision, group after group, and return how they have ended.
+
+        If an action of a group that is marked `required` fails, the later groups are skipped.
+        """
 
 
 class StatusWriter(Protocol):
@@ -95,24 +105,29 @@ class SlotAllocator(Protocol):
     def ask(self, stage: Stage, machine: MachineView, *, failed: bool = False) -> Slot | None:
         """Request a slot for the machine to join or to drain, and return whether it has one.
 
-        None means that this is not decided yet. The allocator enqueues the machine when it is.
+        Slots limit how many machines do so at once. None means that this is not decided yet. The allocator
+        enqueues the machine when it is. If its last try has `failed`, other machines come first.
         """
 
     def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
-        """Record that a machine needs no new slot, because it begins neither a join nor a drain."""
+        """Record that a machine needs no new slot, because it begins neither a join nor a drain.
+
+        Slots limit how many machines join or drain at once. A slot that the machine has is freed if `status`
+        shows neither, or is None because the machine is gone.
+        """
 
     def refused(self, key: str) -> None:
-        """Free the slot of a machine that the API server refuses to create."""
+        """Free the slot of a machine that the API server refuses to create, so that another one may join."""
 
 
 class ReconcileMetrics(Protocol):
     """Records the metrics of a reconcile that cannot be derived from status."""
 
     def resolved(self, machine: MachineView, answer: SpotScheduleStatus | None) -> None:
-        """Count a read of a provider's answer."""
+        """Count in the metrics that a reconcile has read the machine's schedule, or has failed to."""
 
     def reclaimed(self, times: ReclaimTimes) -> None:
-        """Measure a reclaim whose CAPI Machine was deleted."""
+        """Record in the metrics how long it took to give a host back, once its CAPI Machine is deleted."""
 
 
 # The node
@@ -136,7 +151,7 @@ class ExecSource(Protocol):
         """
 
     def close(self) -> None:
-        """Stop the events."""
+        """Stop watching for programs that start."""
 
 
 class ReclaimRequester(Protocol):
@@ -160,9 +175,9 @@ class ReclaimRequester(Protocol):
         """
 
     def keep(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
-        """Write the end time of `request --until` on the Node, and return the updated Node.
+        """Write on the Node until when the owner keeps the host (`request --until`); return the updated Node.
 
-        This fails in the same cases as `request_reclaim`.
+        This fails if the Node has changed since `node` was read.
         """
 
     def renew_heartbeat(self, node: NodeState, beat: Heartbeat, at: datetime) -> NodeState:

@@ -11,12 +11,15 @@ _CONTROL: Final = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\
 
 
 def escape_controls(text: str) -> str:
-    r"""Write control characters as `\u001b`. A quoted string of JSON or YAML keeps its value."""
+    r"""Write control characters as `\u001b`. A quoted string of JSON or YAML keeps its value.
+
+    So a text from a cluster or a file cannot send escape sequences to the user's terminal.
+    """
     return _CONTROL.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
 
 
 def without_controls(text: str) -> str:
-    """Return the text without the characters that `escape_controls` escapes."""
+    """Return the text without control characters, so that it cannot send escape sequences to a terminal."""
     return _CONTROL.sub("", text)
 
 
@@ -40,7 +43,7 @@ class WarningText(str):
 
 
 def warning(text: str) -> str:
-    """Return the text as a `WarningText`."""
+    """Return the text with the prefix `Warning: `, as a remark that commands print first and in colour."""
     return WarningText(WARNING + text)
 
 

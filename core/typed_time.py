@@ -72,7 +72,7 @@ class TypedTime:
     def resolve(
         self, now: datetime, zones: Collection[str] = (), *, after: datetime | None = None
     ) -> datetime:
-        """Return the instant in UTC.
+        """Return the instant in UTC that the user's text means, such as `08:00`, `friday` or `1h30m`.
 
         Args:
             now: the present, for `now`, `today`, `tomorrow` and `yesterday`.
@@ -86,10 +86,18 @@ class TypedTime:
         return self._resolve(now, after or now, sorted(zones) or [DEFAULT])
 
     def resolve_on_host(self, now: datetime) -> datetime:
-        """Return the instant like `resolve`, in the zone of the operating system."""
+        """Return the UTC instant that a typed time such as `08:00` means in this computer's zone.
+
+        A zone in the text takes precedence.
+        """
         return self._resolve(now, now, ())
 
     def _resolve(self, now: datetime, after: datetime, zones: Collection[str]) -> datetime:
+        """Return the UTC instant that the typed time means. Relative times count from `after`.
+
+        A text without its own zone is read in each of the schedules' `zones`, or without any in the operating
+        system's. Raise InvalidSpec if they give different instants.
+        """
         now = require_aware(now)
         after = require_aware(after)
         try:
@@ -108,7 +116,11 @@ class TypedTime:
         return instants.pop()
 
     def _in_zone(self, place: tzinfo | None, now: datetime, after: datetime) -> datetime:
-        """Return the instant in the zone `place`. Raise InvalidSpec if a clock change skips or repeats it."""
+        """Return the instant in the zone `place`. Raise InvalidSpec if a clock change skips or repeats it.
+
+        Without a date, the typed time means the first matching one after `after`. A `self.day` that is a
+        number counts days from `now`, as for `tomorrow`. A `place` of None is the operating system's zone.
+        """
         if self.day is None:
             day = after.astimezone(place).date()
             while self.weekday not in (None, day.weekday()) or max(self._readings(day, place)) <= after:
@@ -190,6 +202,7 @@ def _in_24_hours(match: re.Match[str]) -> str:
 
 
 def _date(match: re.Match[str], word: str) -> date:
+    """Return the date in a time that the user typed. `word` is the day's name before it, which must agree."""
     try:
         day = date.fromisoformat(match["date"])
     except ValueError:
@@ -200,6 +213,7 @@ def _date(match: re.Match[str], word: str) -> date:
 
 
 def _clock(match: re.Match[str]) -> timedelta:
+    """Return the time of day in a time that the user typed, as the span since midnight. 24:00 is allowed."""
     clock = timedelta(
         hours=int(match["hour"]),
         minutes=int(match["minute"]),
@@ -212,6 +226,7 @@ def _clock(match: re.Match[str]) -> timedelta:
 
 
 def _zone(match: re.Match[str]) -> tzinfo:
+    """Return the zone at the end of a time that the user typed: an offset, an IANA name, `Z` or `UTC`."""
     name = match["zone"]
     if name[0] in "+-":
         # `08:00-17:00` and `2026-03-02-08:00` look like offsets, but hardly mean one.

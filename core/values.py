@@ -22,6 +22,7 @@ class TextEnum(str, Enum):  # noqa: UP042 - StrEnum would print `Active`, where 
         return True
 
     def __array_ufunc__(self, function: Any, method: str, *inputs: Any, **options: Any) -> Any:
+        """Make NumPy and pandas use the member's text, so that users can filter a table by an enum member."""
         # NumPy would compare with `str(self)`, so `frame.phase == Phase.ACTIVE` would select no row.
         return getattr(function, method)(*(self.value if it is self else it for it in inputs), **options)
 
@@ -32,6 +33,7 @@ def detached(value: Any) -> Any:
     waiting: list[Any] = []
 
     def copy_of(part: Any) -> Any:
+        """Return a scalar as it is. For a container, return its copy, which the loop below fills later."""
         if not isinstance(part, Mapping | list):
             return part
         # Without recursion, and once for each alias: YAML can nest deeply, and repeat a list exponentially.
@@ -67,6 +69,7 @@ def short_repr(*names: str) -> Callable[[Any], str]:
 
 
 def _has_default(owner: object, field: "attrs.Attribute[Any]") -> bool:
+    """Whether a field of the attrs instance `owner` has its default value, so that a repr can omit it."""
     value = getattr(owner, field.name)
     return type(value) is type(field.default) and value == field.default
 

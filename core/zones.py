@@ -42,7 +42,7 @@ _ABBREVIATION = re.compile(r"[A-Z]{2,5}", re.ASCII)
 
 
 def _file(name: str) -> bytes:
-    """Return a file of the package. Importing `importlib.resources` would delay each command by 40 ms."""
+    """Return a file of `tzdata`. Importing `importlib.resources` would delay each command by 40 ms."""
     import tzdata  # type: ignore[import-untyped]  # noqa: PLC0415 - the agent's archive lacks it
 
     content: bytes = tzdata.__loader__.get_data(f"{tzdata.__path__[0]}/{name}")
@@ -50,6 +50,7 @@ def _file(name: str) -> bytes:
 
 
 def _lines(name: str) -> list[str]:
+    """Return the lines of a text file of the `tzdata` package."""
     return _file(name).decode().splitlines()
 
 
@@ -83,6 +84,7 @@ def zone(name: object) -> "ZoneInfo":
 
 @functools.cache
 def _load(name: str) -> "ZoneInfo":
+    """Load a time zone from the pinned `tzdata` package, so that all replicas agree on its clock changes."""
     from zoneinfo import ZoneInfo  # noqa: PLC0415 - the static agent lacks it
 
     return ZoneInfo.from_file(io.BytesIO(_file(f"zoneinfo/{name}")), key=name)

@@ -46,7 +46,10 @@ def problems_of_document(
 
 
 def problems_of_update(kind: Kind, new: Mapping[str, Any], old: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
-    """Return the changes of spec that a cluster would refuse for the stored object `old`."""
+    """Return the changes of spec that a cluster would refuse for the stored object `old`.
+
+    A transition rule compares the manifest `new` with `old`, so a check of one file cannot apply it.
+    """
     return tuple(
         InvalidSpec(
             rule.field,
@@ -84,7 +87,11 @@ def _kind(document: Mapping[str, Any], known: Sequence[Kind]) -> Kind | InvalidS
 
 @functools.cache
 def _whole(kind: Kind) -> Schema:
-    """Return the schema of a manifest of this kind: with `metadata`, and with any `status`."""
+    """Return the schema of a manifest of this kind: with `metadata`, and with any `status`.
+
+    The kind's own schema lacks the fields that the API server defines. `status` is not checked, because
+    applying a manifest does not set it.
+    """
     properties = {
         "apiVersion": _TEXT,
         "kind": _TEXT,
@@ -96,7 +103,10 @@ def _whole(kind: Kind) -> Schema:
 
 
 def _unreadable_schedule(kind: Kind, spec: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
-    """Return the problem if the schedule engine cannot compile the spec of a schedule; else nothing."""
+    """Return the problem if the schedule engine cannot compile the spec of a schedule; else nothing.
+
+    This finds mistakes that the CRD's schema accepts, such as an unknown time zone.
+    """
     if kind.name not in SCHEDULE_KINDS:
         return ()
     try:

@@ -11,7 +11,11 @@ from fivespot.core.api.schema import Schema, Type
 
 
 def for_type(schema: Schema, value: Any, problem: str) -> str:
-    """Return the remedy for a value of the wrong type. `problem` is the remedy for the type alone."""
+    """Return the advice in the error message about a manifest's value that has the wrong type.
+
+    `problem` is the general advice, such as "write a text: quote it". If the field has bounds, the result
+    names them, so that the user's correction does not lead to the next error.
+    """
     form = _form(schema)
     if schema.type is Type.STRING:
         if isinstance(value, list | Mapping) or value is None:
@@ -23,14 +27,18 @@ def for_type(schema: Schema, value: Any, problem: str) -> str:
 
 
 def for_missing(schema: Schema) -> str:
-    """Return the remedy for a required field that is missing."""
+    """Return the advice for a missing required field: what the field means, and how to write it."""
     text = schema.description.partition(". ")[0]
     missing = f"this field is missing: {text[:1].lower()}{text[1:].rstrip('.')}"
     return f"{missing}; {form}" if (form := _form(schema)) else missing
 
 
 def for_unknown(name: str, schema: Schema, mapping: Mapping[str, Any]) -> str:
-    """Return the remedy for a field of `mapping` that its schema does not have."""
+    """Return the advice for the field `name` of a manifest's `mapping`, which the schema does not have.
+
+    If the field exists one level deeper and is no likely typo, say where it belongs. Otherwise suggest a
+    similar field that is not set yet, or list the known ones.
+    """
     for parent, child in schema.properties.items():
         if name in (child.item or child).properties and not difflib.get_close_matches(
             name, schema.properties, cutoff=0.8

@@ -59,7 +59,11 @@ DEFAULT_GROUPS: Final = AllowedGroups()
 
 
 def narrowed(machine: Schema, allowed: AllowedGroups) -> Schema:
-    """Return the schema of a ScheduledMachine that accepts embedded objects of these groups only."""
+    """Return the schema of a ScheduledMachine that accepts embedded objects of these groups only.
+
+    The controller creates a machine's bootstrap and infrastructure objects with its own permissions, so the
+    operator limits their API groups.
+    """
     spec = machine.properties["spec"]
     templates = {
         name: _of(spec.properties[name], groups, what)
@@ -73,7 +77,10 @@ def narrowed(machine: Schema, allowed: AllowedGroups) -> Schema:
 
 
 def _of(template: Schema, groups: tuple[str, ...], what: str) -> Schema:
-    """Return the schema of an embedded object whose `apiVersion` must be in one of `groups`."""
+    """Return the schema of an embedded object whose `apiVersion` must be in one of `groups`.
+
+    `what` is "bootstrap" or "infrastructure", for the error message.
+    """
     choice = "|".join(group.replace(".", "[.]") for group in groups)
     bounds = Bounds(
         pattern=f"^({choice})/{VERSION_PATTERN}$",

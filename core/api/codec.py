@@ -112,6 +112,7 @@ def _refusal(value: Any, model: Any, error: Exception) -> InvalidSpec:
 
 
 def _string(value: Any, _: Any) -> str:
+    """Decode a JSON string for cattrs, whose own hook would turn any value into a string."""
     if value.__class__ is not str:
         raise TypeError(f"{shown(value)} is not a str")
     # Ten thousand machines repeat a few hundred words and their own names.
@@ -119,6 +120,7 @@ def _string(value: Any, _: Any) -> str:
 
 
 def _whole(value: Any, _: Any = None) -> int:
+    """Decode a JSON number without a fraction as an int. Raise TypeError for other values, also a bool."""
     # JSON does not distinguish 50.0 from 50.
     if value.__class__ is int or (isinstance(value, float) and value.is_integer()):
         return int(value)
@@ -130,6 +132,7 @@ def _maybe_instant(value: Any) -> datetime | None:
 
 
 def _text(value: Any) -> str:
+    """Decode an optional JSON string; null becomes empty. Equal strings are interned to save memory."""
     if value is None:
         return ""
     if value.__class__ is not str:
@@ -180,6 +183,7 @@ def _owner(value: Any) -> OwnerReference:
 
 
 def _flag(value: Any, _: Any) -> bool:
+    """Decode a JSON boolean for cattrs, whose own hook would read the string "false" as true."""
     if value is True or value is False:
         return value
     raise TypeError(f"{shown(value)} is not a bool")
@@ -190,10 +194,12 @@ def _is_enum(hint: Any) -> bool:
 
 
 def _is_model(hint: Any) -> bool:
+    """Whether a type is an attrs class that is converted field by field. Two classes have own hooks."""
     return attrs.has(hint) and hint not in (Duration, Metadata)
 
 
 def _of_origin(*origins: Any) -> Callable[[Any], bool]:
+    """Return a predicate by which cattrs picks the hook for a generic type, such as `tuple[X, ...]`."""
     return lambda hint: get_origin(hint) in origins
 
 
@@ -204,6 +210,7 @@ def _inner(hint: Any) -> Any:
 
 @functools.cache
 def _decoder(hint: Any) -> _Hook:
+    """Return the cattrs hook that decodes a JSON value into the type `hint`. An enum is found by its text."""
     if not _is_enum(hint):
         return _CONVERTER.get_structure_hook(hint)
     # cattrs would choose the hook of `str` for a TextEnum.
@@ -212,12 +219,17 @@ def _decoder(hint: Any) -> _Hook:
 
 
 def _tuple_decoder(hint: Any) -> _Hook:
+    """Return the cattrs hook that decodes a JSON list into the type `hint`, a `tuple[X, ...]`."""
     # The hook of cattrs takes any iterable, such as a string.
     structure = _decoder(_inner(hint))
     return lambda value, _: tuple([structure(item, None) for item in _list(value)])
 
 
 def _model_decoder(model: type) -> _Hook:
+    """Generate the cattrs hook that decodes a JSON object, with its camelCase keys, into an attrs class.
+
+    The hook drops null fields first, so that they get their defaults like absent ones.
+    """
     names: dict[str, Any] = {
         field.name: override(
             rename=wire_name(field), struct_hook=_decoder(field.type) if _is_enum(field.type) else None
@@ -235,17 +247,25 @@ def _model_decoder(model: type) -> _Hook:
 
 
 def _tuple_encoder(hint: Any) -> Callable[[Any], Any]:
+    """Return the cattrs hook that encodes a value of the type `hint`, a `tuple[X, ...]`, as a JSON list."""
     unstructure = _CONVERTER.get_unstructure_hook(_inner(hint))
     return lambda items: [unstructure(item) for item in items]
 
 
 def _unless_default(field: "attrs.Attribute[Any]") -> Callable[[Any], Any]:
-    """Return a cattrs hook that encodes the field's default value as None."""
+    """Return a cattrs hook that encodes the field's default value as None.
+
+    It is for fields such as `clusterName`, whose empty default means "not set" and must not be sent.
+    """
     return lambda value: None if value == field.default else _CONVERTER.unstructure(value)
 
 
 def _model_encoder(model: type, converter: cattrs.Converter) -> Callable[[Any], Any]:
-    """Generate the encoder of a model. It omits `metadata`, which has no schema."""
+    """Generate the cattrs hook that encodes an attrs class as a JSON object with camelCase keys.
+
+    It omits `metadata`, which has no schema. It also omits fields without a value, unless `converter` is the
+    one for merge patches, which needs them as null.
+    """
     wire = {child.attribute: name for name, child in schema_of(model).properties.items()}
     names: dict[str, Any] = {
         field.name: override(rename=wire.get(field.name), omit=field.name not in wire)

@@ -55,6 +55,11 @@ class Kind:
 
 @functools.cache
 def _schema(model: type, allowed: AllowedGroups | None) -> Schema:
+    """Return the schema of a whole object, with `spec` and `status`, for the CRD and for validation.
+
+    `model` is ScheduledMachine, whose embedded objects are limited to the `allowed` API groups. Or it is the
+    spec class of a provider, which gets the status that all providers share.
+    """
     schema = schema_of(model)
     if model is ScheduledMachine:
         return narrowed(schema, allowed or DEFAULT_GROUPS)
@@ -215,5 +220,6 @@ def crd(kind: Kind) -> dict[str, Any]:
 
 
 def _column(column: PrinterColumn) -> dict[str, Any]:
+    """Return a column of `kubectl get` as an entry of the CRD's `additionalPrinterColumns`."""
     priority = {"priority": 1} if column.wide else {}
     return {"name": column.name, "type": column.type, "jsonPath": column.path, **priority}

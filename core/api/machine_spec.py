@@ -270,7 +270,11 @@ class ReclaimPolicy:
 
 
 def _needs_agent(field: str, *, is_flag: bool = True) -> Rule:
-    """Return the rule that `field` of spec.reclaim may be set only for a machine that has a node agent."""
+    """Return the rule that `field` of spec.reclaim may be set only for a machine that has a node agent.
+
+    A machine has an agent if it sets `killIfCommands` or a trigger. The rule is written twice: in CEL for the
+    CRD, and in Python for `lint`. `is_flag` marks a boolean field, for which false counts as not set.
+    """
 
     def holds(spec: Mapping[str, Any]) -> bool:
         reclaim = spec.get("reclaim") or {}
@@ -314,6 +318,7 @@ _WAKE_NEEDS_NODE: Final = Rule(
 
 
 def _required_without_node(field: str) -> Rule:
+    """Return the CRD's rule that a machine without `spec.node` must set `field`: Cluster API needs it."""
     return Rule(
         cel=f"has(self.node) || has(self.{field})",
         holds=lambda spec: spec.get("node") is not None or spec.get(field) is not None,
@@ -325,6 +330,7 @@ def _required_without_node(field: str) -> Rule:
 
 
 def _refused_with_node(field: str) -> Rule:
+    """Return the CRD's rule that a machine with `spec.node` must not set `field`, a field for Cluster API."""
     return Rule(
         cel=f"!(has(self.node) && has(self.{field}))",
         holds=lambda spec: spec.get("node") is None or spec.get(field) is None,
@@ -459,7 +465,10 @@ class ScheduledMachineSpec:
 
     @property
     def trigger_annotations(self) -> dict[str, str | None]:
-        """The value of each trigger with a value, such as `onLoad`, by its annotation; None if unset."""
+        """The value of each trigger with a value, such as `onLoad`, by its annotation; None if unset.
+
+        The controller writes them on a plain Node, where its agent reads them. None removes the annotation.
+        """
         return {it.annotation: getattr(self.reclaim, it.key, None) for it in TRIGGERS if it.annotation}
 
     @property

@@ -30,6 +30,7 @@ def openapi(schema: Schema) -> dict[str, Any]:
 
 
 def _of_type(schema: Schema) -> dict[str, Any]:
+    """Return the OpenAPI keywords for the type of a field, with the schemas of its fields or entries."""
     if schema.type is Type.OPEN:
         return {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
     if schema.type is Type.MAP and schema.item is not None:
@@ -42,6 +43,7 @@ def _of_type(schema: Schema) -> dict[str, Any]:
 
 
 def _of_object(schema: Schema) -> dict[str, Any]:
+    """Return the OpenAPI schema of an object with named fields, including those that the CRD refuses."""
     properties = {name: openapi(child) for name, child in schema.properties.items()}
     # The server silently drops fields that are not in the schema. To be refused, a field has to be in it.
     for name in schema.bounds.forbidden:
@@ -53,7 +55,10 @@ def _of_object(schema: Schema) -> dict[str, Any]:
 
 
 def forbidden_rule(name: str) -> Rule:
-    """Return the rule that refuses a field of `Bounds.forbidden`."""
+    """Return the CRD's rule that refuses the field `name`, which is listed in `Bounds.forbidden`.
+
+    An embedded object may not set `name` or `namespace`: it gets those of its ScheduledMachine.
+    """
     # `namespace` is a reserved word of CEL. Kubernetes 1.30 knows such a field only by its escaped name.
     escaped = "__namespace__" if name == "namespace" else name
     return Rule(
@@ -65,6 +70,7 @@ def forbidden_rule(name: str) -> Rule:
 
 
 def _of_bounds(bounds: Bounds) -> dict[str, Any]:
+    """Return the OpenAPI keywords that limit a field's value, such as `maxLength`, with its CEL rules."""
     node = {keyword: value for name, keyword in _KEYWORDS if (value := getattr(bounds, name)) is not None}
     if bounds.enum:
         node["enum"] = list(bounds.enum)
@@ -78,6 +84,7 @@ def _of_bounds(bounds: Bounds) -> dict[str, Any]:
 
 
 def _of_rule(rule: Rule) -> dict[str, Any]:
+    """Return a rule as an entry of the CRD's `x-kubernetes-validations`."""
     stated: dict[str, Any] = {"rule": rule.cel, "message": rule.remedy}
     if rule.field:
         stated["fieldPath"] = f".{rule.field}"

@@ -37,11 +37,12 @@ def packed(spec: ScheduledMachineSpec) -> ScheduledMachineSpec:
 
 
 def unpacked(fields: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Return an embedded spec as plain JSON values."""
+    """Return a bootstrap or infrastructure spec as plain JSON values, also if `packed` has compressed it."""
     return json.loads(zlib.decompress(fields.data)) if isinstance(fields, _Packed) else fields
 
 
 def _pack(template: EmbeddedTemplate) -> EmbeddedTemplate:
+    """Return the template with its `spec` as compressed JSON, to save memory. A small spec stays as it is."""
     if isinstance(template.spec, _Packed) or len(text := json.dumps(template.spec)) <= _SMALL:
         return template
     return attrs.evolve(template, spec=_Packed(zlib.compress(text.encode(), level=1)))

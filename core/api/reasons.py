@@ -69,7 +69,11 @@ def _provider(name: str, meaning: str) -> str:
 
 
 def _reason(name: str, *row: Any, **exceptions: Any) -> str:
-    """Register a machine's reason in `REASONS`, and return its name."""
+    """Register a machine's reason in `REASONS`, and return its name.
+
+    `row` has its severity, meaning and remedy. `exceptions` are the keywords of `Reason` that deviate from
+    the severity: `event` for the type of its Events, and `on` for single conditions.
+    """
     REASONS[name] = Reason(*row, **exceptions)
     return name
 

@@ -140,6 +140,7 @@ def api_reference() -> str:
 
 
 def _reason(name: str) -> _Row:
+    """Return the API reference's table row for a condition's reason: name, severity, meaning and remedy."""
     row = reasons.REASONS[name]
     severity = [row.severity.name.lower(), *(f"{it.name.lower()} on `{on}`" for on, it in row.on.items())]
     event = f"; its Event is {row.event}" if row.event else ""
@@ -147,15 +148,21 @@ def _reason(name: str) -> _Row:
 
 
 def _routine(row: _Row) -> tuple[str, str]:
+    """Shorten the table row of a reason without a remedy to name and meaning, for a bullet list.
+
+    Remarks after the severity "routine", such as the type of its Event, move behind the meaning.
+    """
     name, severity, meaning, _ = row
     return name.strip("`"), meaning + severity.removeprefix("routine")
 
 
 def _terms(meanings: Iterable[tuple[str, str]]) -> str:
+    """Return a Markdown bullet list of names, each with its meaning."""
     return "\n".join(f"* `{name}`: {text}" for name, text in meanings)
 
 
 def _kinds() -> str:
+    """Return the Markdown table of all kinds that opens the API reference, with links to their sections."""
     rows = [
         (
             f"[{kind.name}](#{kind.name.lower()})",
@@ -169,6 +176,10 @@ def _kinds() -> str:
 
 
 def _kind(kind: Kind, seen: _Seen) -> str:
+    """Return the API reference's section on one kind: its kubectl columns, its spec and its status.
+
+    `seen` records where the page has described fields and rules before, so that they are not repeated.
+    """
     schema = kind.schema
     parts = [f"## {kind.name}", schema.description]
     columns = (f"{column.name} (with `-o wide`)" if column.wide else column.name for column in kind.columns)
@@ -187,19 +198,22 @@ def _kind(kind: Kind, seen: _Seen) -> str:
 
 
 def _status(rows: Iterable[_Row]) -> str:
+    """Return the Markdown table of status fields. It omits the columns "default" and "rule" of `rows`."""
     return _table(("field", "type", "what it is"), [(row[0], row[1], row[4]) for row in rows])
 
 
 def _described(
     root: str, schema: Schema, section: str, seen: _Seen, above: Schema | None = None
 ) -> Iterator[_Row]:
-    """Yield a table row for each field below `root`.
+    """Yield the API reference's row for each field below `root`: path, type, default, rule, description.
 
-    Nested fields and long rules that the page has shown before, according to `seen`, become references to
-    that place.
+    `root` is "spec" or "status", and `schema` is its schema. `above` is the parent's schema, which may have
+    more rules. Nested fields and long rules that the page has shown before become references to that place.
+    `seen` records these places, and gets the new ones under the heading `section`.
     """
 
     def earlier(key: object, path: str) -> str:
+        """Return a reference to where the page first showed `key`, some fields or a rule; empty if here."""
         there, first = seen.setdefault(key, (section, path))
         if there != section:
             return f"`{first}` of [{there}](#{there.lower()})"
@@ -244,6 +258,7 @@ def _rows(root: str, schema: Schema, above: Schema | None) -> dict[str, tuple[st
 
 
 def _required(path: str, schema: Schema) -> Iterator[str]:
+    """Yield the paths of the fields below `path` that a manifest must set."""
     for below, node in walk(schema, path):
         # The API server fills in defaults, so these fields may be left out.
         yield from (f"{below}.{name}" for name in node.required if node.properties[name].default is None)
@@ -255,6 +270,7 @@ def _stated(rule: Rule | Bounds) -> str:
 
 
 def _rules(node: Schema) -> list[str]:
+    """Return the phrases that say which values a field accepts, for the API reference's column "rule"."""
     bounds = node.bounds
     rules = [_stated(bounds) if bounds.pattern else _words(node)]
     rules += [_stated(rule) for rule in bounds.rules if not rule.field]
@@ -267,7 +283,7 @@ def _rules(node: Schema) -> list[str]:
 
 
 def _words(node: Schema) -> str:
-    """Describe bounds that have no pattern."""
+    """Return a field's enum, range or length limit in words, for the API reference; empty without one."""
     bounds = node.bounds
     if bounds.enum:
         return f"one of {', '.join(f'`{value}`' for value in bounds.enum)}"
@@ -285,6 +301,7 @@ def _words(node: Schema) -> str:
 
 
 def _type(node: Schema) -> str:
+    """Return a field's type as the API reference names it, such as `duration` or `list of string`."""
     if node.bounds.pattern == duration.PATTERN:
         return "duration"
     if node.bounds.format == "date-time":
@@ -295,6 +312,7 @@ def _type(node: Schema) -> str:
 
 
 def _default(node: Schema) -> str:
+    """Return the default that the API server fills into a field, as Markdown; empty without one."""
     if node.default is None:
         return ""
     return f"`{node.default if isinstance(node.default, str) else json.dumps(node.default)}`"

@@ -62,6 +62,10 @@ def _same_cel(field: str) -> str:
 
 
 def _value(machine: Mapping[str, Any], field: str, defaults: Mapping[str, Any] | None = None) -> Any:
+    """Return `spec.<field>` of a manifest as the API server would store it, to compare old and new.
+
+    `defaults` are the values that the server fills into that field if it is a mapping.
+    """
     value = (machine.get("spec") or {}).get(field)
     if not defaults or value is None:
         return value

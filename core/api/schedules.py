@@ -27,11 +27,15 @@ _CLOCK: Final = "([01][0-9]|2[0-3]):[0-5][0-9]"
 
 
 def _at_most(limit: int, item: Bounds | None = None) -> Bounds:
+    """Return the schema bounds of a list with at most `limit` entries. `item` bounds each entry."""
     return Bounds(max_items=limit, remedy=f"write at most {limit} entries", item=item)
 
 
 def _tokens(token: str, remedy: str) -> Bounds:
-    """Return the bounds of a list whose entries have tokens and ranges of them, separated by commas."""
+    """Return the schema bounds of a list of days or hours, with entries such as `mon-wed,fri` or `9-17`.
+
+    `token` is the regex of one day or hour. `remedy` is the error message for an entry that does not match.
+    """
     blank = r"[\t\n\v\f\r ]*"
     part = f"{blank}{token}{blank}(-{blank}{token}{blank})?"
     # Every hour of the day with blanks around it has about 120 characters.

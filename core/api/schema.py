@@ -151,7 +151,11 @@ def wire_name(field: "attrs.Attribute[Any]") -> str:
 
 @functools.cache
 def schema_of(model: type) -> Schema:
-    """Return the schema tree of an attrs model."""
+    """Return the schema tree of an attrs model.
+
+    The CRD, the validator and the API reference are all made from it. Only fields declared with `prop` count,
+    and those without a default are required.
+    """
     hints = typing.get_type_hints(model)
     properties = {}
     required = []
@@ -176,7 +180,10 @@ def schema_of(model: type) -> Schema:
 
 
 def _of_type(hint: Any, bounds: Bounds) -> Schema:
-    """Return the node for a type annotation."""
+    """Return the schema of a model's field from its type annotation `hint` and its declared `bounds`.
+
+    `X | None` has the schema of X. A nested model keeps its own rules, and gets those of the field, too.
+    """
     origin = typing.get_origin(hint)
     if origin in (Union, types.UnionType):
         inner = [arg for arg in typing.get_args(hint) if arg is not type(None)]
@@ -197,6 +204,7 @@ def _of_type(hint: Any, bounds: Bounds) -> Schema:
 
 
 def _of_scalar(hint: Any, bounds: Bounds) -> Schema:
+    """Return the schema of a field with a single value. Durations, instants and enums are strings in JSON."""
     if hint is Duration:
         return Schema(type=Type.STRING, bounds=_of_duration(bounds))
     if hint is datetime:
@@ -212,6 +220,7 @@ def _of_scalar(hint: Any, bounds: Bounds) -> Schema:
 
 
 def _of_duration(bounds: Bounds) -> Bounds:
+    """Return a field's `bounds` with the checks of every duration added: a form such as `90s`, up to 24h."""
     # The pattern alone would let 99999999h pass; CEL's own duration() reads the same units.
     cel = f"!self.matches('{PATTERN}') || duration(self) <= duration('24h')"
     limit = Rule(cel=cel, holds=within_limit, remedy=REMEDY)
@@ -219,6 +228,7 @@ def _of_duration(bounds: Bounds) -> Bounds:
 
 
 def _of_instant(bounds: Bounds) -> Bounds:
+    """Return a field's `bounds` with the checks of every timestamp added: RFC 3339 with an offset."""
     remedy = "write an RFC 3339 instant with an offset, such as 2026-03-02T09:00:00Z"
     return attrs.evolve(bounds, format="date-time", pattern=_INSTANT_PATTERN, max_length=35, remedy=remedy)
 

@@ -59,6 +59,10 @@ def _below(schema: Schema) -> _Check | None:
 
 
 def _entries(schema: Schema, check: _Check, value: Any, path: str) -> list[InvalidSpec]:
+    """Return the problems in the entries of a list or map: duplicates, and what `check` finds in each.
+
+    A null value in a map counts as absent, as it does for the API server.
+    """
     errors = list(_repeated(schema.bounds, value, path))
     is_list = isinstance(value, list)
     for key, item in enumerate(value) if is_list else value.items():
@@ -70,6 +74,11 @@ def _entries(schema: Schema, check: _Check, value: Any, path: str) -> list[Inval
 def _properties(
     schema: Schema, children: Mapping[str, _Check], value: Mapping[str, Any], path: str
 ) -> list[InvalidSpec]:
+    """Return the problems in the fields of an object: missing, unknown and invalid ones.
+
+    `children` has the check of each known field. A field can also be required by a rule, as `clusterName` is
+    without `spec.node`.
+    """
     errors = []
     demanded = [rule.field for rule in schema.bounds.rules if rule.requires and not rule.holds(value)]
     for name in (*schema.required, *demanded):
@@ -87,6 +96,7 @@ def _properties(
 
 
 def _refused_by(rule: Rule, value: Any, path: str) -> InvalidSpec:
+    """Return the error for a `value` at `path` that breaks a rule. It names the rule's field, if any."""
     field = ".".join(part for part in (path, rule.field) if part)
     return InvalidSpec(field, value_at(value, *filter(None, rule.field.split("."))), rule.remedy)
 
@@ -133,6 +143,7 @@ def _limits(schema: Schema) -> Iterator[tuple[Callable[[Any], object], str]]:
 
 
 def _mapping_type(value: Any) -> str | None:
+    """Return what to write instead if `value` is not a mapping with string keys; None if it is one."""
     if not isinstance(value, (dict, Mapping)):  # dict first: the abstract class is slow
         return "write a mapping (key: value)"
     for key in value:
@@ -142,6 +153,7 @@ def _mapping_type(value: Any) -> str | None:
 
 
 def _integer_type(value: Any) -> str | None:
+    """Return what to write instead if the API server would not take `value` as an integer; else None."""
     # JSON does not distinguish 50.0 from 50.
     whole = isinstance(value, float) and value.is_integer()
     if isinstance(value, bool) or not (whole or isinstance(value, int)):

@@ -6,11 +6,18 @@ from fivespot.core.api.reasons import AGENT_READY
 
 
 def reports_owner_not_first(status: ScheduledMachineStatus) -> Condition | None:
-    """Return AgentReady if it has the words that 0.2.0 wrote instead of the condition OwnerFirst."""
+    """Return the condition AgentReady if its message says that `ownerFirst` does not work; else None.
+
+    Release 0.2.0 reported this only in that message, and had no condition OwnerFirst. Commands still have to
+    understand a status that it wrote.
+    """
     agent = condition(status.conditions, AGENT_READY)
     return agent if agent is not None and "ownerFirst is not in force" in agent.message else None
 
 
 def reports_kept_connection(reachable: Condition) -> bool:
-    """Whether ChildClusterReachable has the words that 0.5.0 wrote instead of `status.connectionKept`."""
+    """Whether ChildClusterReachable says that the controller can still give hosts back by its old connection.
+
+    Release 0.5.0 reported this only in the message. It is the fallback for a status without `connectionKept`.
+    """
     return "the controller keeps its connection to give hosts back" in reachable.message

@@ -17,6 +17,7 @@ class DeprecatedPolicyFields:
         pod_stop_wait: timedelta
 
     def __attrs_post_init__(self) -> None:
+        """Move a value passed as `pods_to_machine`, the deprecated name, to `pod_stop_wait`."""
         # Store the value once, so that `attrs.evolve` can change it by either name.
         if self._pods_to_machine is not None:
             object.__setattr__(self, "pod_stop_wait", self._pods_to_machine)

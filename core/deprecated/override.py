@@ -36,12 +36,16 @@ class Undo:
 
 
 def schedule_name(machine: MachineView) -> str:
-    """Return the name that both schedules of the machine's override have."""
+    """Return the name of the two schedules in which the first release stored a machine's override."""
     return f"{machine.metadata.name}-override"
 
 
 def plan_undo(machine: MachineView, found: Mapping[Kind, Mapping[str, Any]], unreadable: str = "") -> Undo:
-    """Return how to remove the override of a machine. Schedules without its label belong to a user, and stay.
+    """Return how to remove an override that the first release has set on a machine.
+
+    That release pointed `spec.schedule` at a CompositeSpotSchedule, whose `firstOf` has a ManualSpotSchedule
+    and then the machine's own schedule. The plan restores `spec.schedule` and deletes both, or says why it
+    cannot. Schedules without the override's label belong to a user, and stay.
 
     Args:
         machine: the ScheduledMachine that may have such an override.

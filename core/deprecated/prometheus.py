@@ -49,7 +49,11 @@ class DeprecatedServerFields:
     )
 
     def flags(self) -> str:
-        """Return the flags of `5spot provider run` that replace the fields; empty if no field is set."""
+        """Return the flags of `5spot provider run` that replace the fields; empty if no field is set.
+
+        The first release had the server's URL and credentials in the schedule. Messages quote these flags to
+        tell the operator how to move them to the provider.
+        """
         tls = self.tls or PrometheusTls()
         flags = [f"--prometheus-url {shlex.quote(self.url)}"] if self.url else []
         for flag, secret in (("token", self.bearer_token_secret_ref), ("ca", tls.ca_secret_ref)):
@@ -60,7 +64,11 @@ class DeprecatedServerFields:
         return ", ".join(flags)
 
     def refusal(self, server: str = "") -> str:
-        """Return why the query is not sent to the operator's `server`, with the remedy; else empty."""
+        """Return why the query is not sent to the operator's `server`, with the remedy; else empty.
+
+        `server` is the provider's `--prometheus-url`. A schedule of the first release may name its own server
+        or credentials, but the provider calls no other server and reads no Secret.
+        """
         used = (self.tls not in (None, PrometheusTls()), self.bearer_token_secret_ref is not None)
         own = " and ".join(
             f"spec.{name}" for name, is_set in zip(CREDENTIAL_FIELDS, used, strict=True) if is_set

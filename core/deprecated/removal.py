@@ -16,11 +16,11 @@ _BEFORE_DELETION: Final = (SKIP_REMEDIATION, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLU
 
 
 def empty_annotations(context: ReconcileContext, capi: CapiMachineView) -> tuple[str, ...]:
-    """Return the annotations that a removal of the first release has set on the Machine.
+    """Return the keys of the annotations that the first release has set on a Machine in order to remove it.
 
-    They are empty, like those of most users. So they count as ours only on a Machine of that release, while a
-    removal is stored, and in the combinations that it wrote: `skip-remediation` for a drain, all three before
-    the deletion.
+    The caller deletes them if the removal is cancelled. Their values are empty, like those that most users
+    set. So they count as ours only on a Machine of that release, while `status.shutdown` is set, and in the
+    combinations that it wrote: `skip-remediation` for a drain, all three before the deletion.
     """
     present = capi.metadata.annotations
     if context.status.shutdown is None or not present.get(CREATED_FROM, "").startswith(_FIRST_DIGEST):
@@ -42,7 +42,10 @@ def cancelled_shutdown(context: ReconcileContext, capi: CapiMachineView) -> Shut
 
 
 def agent_wait_ends(context: ReconcileContext, shutdown: Shutdown) -> datetime | None:
-    """Return until when `Observation.agent_present` keeps a drained Node; None if it does not."""
+    """Return until when to keep a drained Node, so that its agent can uninstall itself; None for no wait.
+
+    Only library callers that set the deprecated `Observation.agent_present` get this wait.
+    """
     if not context.obs.agent_present or shutdown.drained_at is None:
         return None
     end = later(shutdown.drained_at, context.policy.agent_grace)

@@ -32,7 +32,7 @@ class AgentFeature:
 
     @property
     def path(self) -> str:
-        """The field, for a message."""
+        """The path of this feature's field in a ScheduledMachine, for a message."""
         return f"spec.reclaim.{self.field}"
 
 
@@ -58,7 +58,10 @@ class Trigger(AgentFeature):
 
     @property
     def option(self) -> str:
-        """The option of `5spot init`, and for a flag also that of `5spot-agent install`."""
+        """The command-line option that turns this trigger on, such as `--on-unlock`.
+
+        `5spot init` has it. If the trigger takes no value, `5spot-agent install` has it, too.
+        """
         return f"--{self.key.replace('_', '-')}"
 
 

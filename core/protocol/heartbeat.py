@@ -55,6 +55,7 @@ class Heartbeat:
     host_stops: bool = False
 
     def __or__(self, other: "Heartbeat") -> "Heartbeat":
+        """Merge two partial heartbeats. Each rule of the agent fills only the fields that it reports."""
         if other is NO_WORDS:
             return self
         return Heartbeat(
@@ -79,7 +80,11 @@ class Heartbeat:
 
     @property
     def words(self) -> str:
-        """The value of the heartbeat annotation, without the time at its end."""
+        """The value of the heartbeat annotation, without the time at its end.
+
+        It is the digest of the agent's list of programs, and then one word for each fact that the agent
+        reports to the controller, such as `owner-away`.
+        """
         words = (
             self.digest,
             *map(self._word_for, TRIGGERS),
@@ -99,6 +104,7 @@ class Heartbeat:
         return f"{self.words} {format_instant(at.replace(microsecond=0))}"
 
     def _word_for(self, feature: AgentFeature) -> str:
+        """Return the annotation's word for a feature, with `no-` if it has failed; empty if it is ignored."""
         works = self.confirms(feature)
         return "" if works is None else feature.word if works else f"no-{feature.word}"
 
@@ -108,13 +114,21 @@ NO_WORDS: Final = Heartbeat()
 
 @functools.cache
 def of_feature(feature: AgentFeature, *, works: bool = True, answer: OwnerReport | None = None) -> Heartbeat:
-    """Return the part of a heartbeat that reports one feature."""
+    """Return a partial heartbeat that tells the controller whether one feature works on this host.
+
+    The agent merges such parts with `|`. `answer` is its reply to the ask whether the owner is away; a
+    feature that has failed gives none.
+    """
     one: frozenset[AgentFeature] = frozenset({feature})
     return Heartbeat(fulfilled=one, answer=answer) if works else Heartbeat(failed=one)
 
 
 def of_words(words: Collection[str], digest: str = "") -> Heartbeat:
-    """Return the Heartbeat that the words of an annotation encode. Unknown words are ignored."""
+    """Return the Heartbeat that the words of an annotation encode. Unknown words are ignored.
+
+    `words` are the parts of the agent's heartbeat annotation, split at blanks. `digest`, the first part,
+    identifies the list of programs that the agent watches for.
+    """
     return Heartbeat(
         digest=digest,
         fulfilled=frozenset([feature for feature in _FEATURES if feature.word in words]),

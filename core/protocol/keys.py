@@ -78,7 +78,7 @@ class Key(Generic[T]):
     meaning: str
 
     def on(self, node: HasMetadata) -> T | None:
-        """Return the value of this label or annotation; None if it is missing or malformed."""
+        """Return the parsed value of this label or annotation on `node`; None if missing or malformed."""
         text = (node.labels if self.place is KeyLocation.LABEL else node.annotations).get(self.name)
         return None if text is None else self.read(text)
 
@@ -172,5 +172,8 @@ TABLE: Final[tuple[Key[Any], ...]] = (
 
 
 def removed_by(step: NodeStep, place: KeyLocation) -> dict[str, None]:
-    """Return the keys that a step removes, in the form of a merge patch."""
+    """Return the labels or annotations (`place`) to remove from a plain Node at a step such as a loan's end.
+
+    Each key has the value None, which deletes it in a merge patch.
+    """
     return dict.fromkeys(key.name for key in TABLE if key.place is place and step in key.removed_by)

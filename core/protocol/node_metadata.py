@@ -30,7 +30,7 @@ def is_labelled(labels: Mapping[str, str]) -> bool:
 def is_closed(taints: Iterable[tuple[str, str]], annotations: Mapping[str, str]) -> bool:
     """Whether a plain Node is closed and drained: it has our taint, and no `lent-since`.
 
-    `taints` are the Node's taints as `(key, effect)` pairs.
+    That annotation stays until the drain has ended. `taints` are the Node's taints as `(key, effect)` pairs.
     """
     return LENT_SINCE not in annotations and (CLOSED_TAINT, "NoSchedule") in taints
 
@@ -43,7 +43,9 @@ def has_capi_metadata(labels: Mapping[str, str], annotations: Mapping[str, str])
 def is_managed(labels: Mapping[str, str], annotations: Mapping[str, str], *, closed: bool) -> bool:
     """Whether the Node's labels and annotations show that a ScheduledMachine may manage it.
 
-    A plain Node needs both the consent label and a claim from the namespace that this label names.
+    The agent cannot read ScheduledMachines, so it concludes this from its Node. A plain Node, which is
+    `closed` by our taint or has our annotations, needs two marks: the administrator's consent label, which
+    names a namespace, and the `claimed-by` annotation of a machine in that namespace.
     """
     if closed or LENT_SINCE in annotations or CLAIMED_BY in annotations:
         return CONSENT in labels and annotations.get(CLAIMED_BY, "").startswith(f"{labels[CONSENT]}/")

@@ -35,7 +35,11 @@ class RequestCause(Enum):
 
 
 def cause_in(reason: str | None) -> RequestCause:
-    """Return the cause that a reason names."""
+    """Classify the reason text of a reclaim request, such as `process-match: java`.
+
+    The result is PRESENCE for a listed program or a trigger, KEEPING for `request --until`, and BY_HAND for
+    any other text.
+    """
     name, colon, _ = (reason or "").partition(": ")
     if (colon and name in _OF_PRESENCE) or reason == PRESENCE_REASON:
         return RequestCause.PRESENCE
@@ -43,12 +47,12 @@ def cause_in(reason: str | None) -> RequestCause:
 
 
 def reason_of_program(pattern: str) -> str:
-    """Return the reason of a request for a listed program."""
+    """Return the reason of a reclaim request for a program that matches `pattern` in `killIfCommands`."""
     return f"{_PROGRAM}: {pattern}"
 
 
 def reason_of_trigger(trigger: Trigger, event: str) -> str:
-    """Return the reason of a request for a trigger."""
+    """Return the reason text of a reclaim request for a trigger. `event` says what happened on the host."""
     return f"{trigger.reason}: {event}"
 
 
@@ -70,12 +74,12 @@ class Request:
 
     @property
     def reason(self) -> str:
-        """The text as status shows it."""
+        """The reason that the requester wrote, shortened to one printable line for the machine's status."""
         return _tidy(self.text) or "no reason given"
 
     @property
     def at(self) -> datetime | None:
-        """The time by the writer's clock; None if it is missing or malformed."""
+        """When the host was requested, by the requester's clock; None if that is missing or malformed."""
         return instant_or_none(self.requested_at)
 
 
@@ -89,7 +93,7 @@ def read_request(annotations: Mapping[str, str], node_uid: str) -> Request | Non
 
 
 def request_annotations(reason: str, at: datetime) -> dict[str, str]:
-    """Return the annotations of a request."""
+    """Return the annotations that, written on a Node, ask the controller to give its host back."""
     time = format_instant(at.replace(microsecond=0))
     return {RECLAIM_REQUESTED: "true", RECLAIM_REASON: reason, RECLAIM_REQUESTED_AT: time}
 

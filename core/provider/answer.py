@@ -125,7 +125,7 @@ class Outlook(Protocol):
     back: bool
 
     def predict(self, reference: ScheduleReference, at: datetime) -> Prediction:
-        """Return what another provider says at an instant."""
+        """Return the referenced provider's answer at `at`, which a composite needs for its own."""
 
 
 class Logic(Protocol):
@@ -146,7 +146,11 @@ class Logic(Protocol):
         """Return the answer at `now` (UTC, whole seconds)."""
 
     def predict(self, at: datetime, forecast: Outlook) -> Prediction | None:
-        """Return the answer at another instant; None if the spec alone does not determine it."""
+        """Return the answer at another instant; None if the spec alone does not determine it.
+
+        `forecast` searches for the next or the last change of an answer with this. It also gives the answers
+        of other providers at that instant.
+        """
 
 
 class Unaided(ABC):
@@ -160,9 +164,10 @@ class Unaided(ABC):
         """Return the answer at `now` (UTC, whole seconds)."""
 
     def predict(self, at: datetime, forecast: Outlook) -> Prediction | None:
-        """Return the answer at another instant.
+        """Return the provider's answer at another instant, so that a composite can find its next change.
 
-        In a search of the past, the prediction has no `edge`, because the start of an answer is unknown.
+        The prediction's `edge` says until when the answer lasts. In a search of the past there is none,
+        because the start of an answer is unknown.
         """
         answer = self.answer(at, Inputs(members=forecast.members))
         return Prediction(

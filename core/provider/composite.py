@@ -33,11 +33,11 @@ class _Says(Protocol):
 
     @property
     def active(self) -> bool | None:
-        """Its answer, None if unknown."""
+        """The answer of this member of a composite schedule; None if it is unknown."""
 
     @property
     def abstains(self) -> bool:
-        """Whether it abstains on purpose."""
+        """Whether this member gives no answer on purpose, so that `firstOf` takes the next one."""
 
 
 S = TypeVar("S", bound=_Says)
@@ -54,7 +54,7 @@ class _Member:
 
     @property
     def active(self) -> bool | None:
-        """Its answer."""
+        """The answer of this member of a composite schedule; None if it is unknown."""
         return self.verdict.active
 
 
@@ -85,7 +85,12 @@ class Composite:
     query: None = None
 
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:
-        """Return the answer. It is known as soon as some members decide it, even if others are unknown."""
+        """Return the answer of a CompositeSpotSchedule, combined from the providers that it references.
+
+        It is known as soon as some of these members decide it, even if others are unknown. It includes the
+        predicted next change, and until when an active answer is sure to last. References that form a cycle
+        or are nested too deeply give no answer.
+        """
         members = inputs.members
         seen = [_member(reference, members, now) for reference in self.references]
         wrong = refusal_of(self.references, members)
@@ -106,7 +111,12 @@ class Composite:
         )
 
     def predict(self, at: datetime, forecast: Outlook) -> Prediction:
-        """Return the answer at another instant, from the members' answers at that instant."""
+        """Return the answer at another instant, from the answers of the referenced providers at that instant.
+
+        Its `edge` says until when it lasts at least; if `forecast` searches the past, since when. If each
+        deciding provider is `enough` alone, as in an active `anyOf`, the furthest of their edges counts, else
+        the nearest.
+        """
         outcome = self._outcome([forecast.predict(reference, at) for reference in self.references])
         edges = [prediction.edge for prediction in (*outcome.by, *outcome.passed)]
         known = [edge for edge in edges if edge is not None]
@@ -117,17 +127,26 @@ class Composite:
         return Prediction(active=outcome.active, edge=edge, abstains=outcome.abstains)
 
     def causes(self, active: bool | None, members: Members, now: datetime) -> set[str]:  # noqa: FBT001 - a value
-        """Return `kind/name` of the members that decide the answer; none if that differs from `active`."""
+        """Return `kind/name` of the members that decide the answer; none if that differs from `active`.
+
+        Commands mark these referenced providers when they explain the composite. `active` is the answer that
+        they show, which may be older than that of the members.
+        """
         outcome = self._outcome([_member(reference, members, now) for reference in self.references])
         return {member.name for member in outcome.by} if outcome.active is active else set()
 
     def _outcome(self, seen: Sequence[S]) -> _Outcome[S]:
+        """Combine the members' answers in `seen` by the composite's operator, and say which ones decide."""
         if self.operator in ("allOf", "anyOf"):
             return _unless(seen, exception=self.operator == "anyOf")
         return {"not": _not, "firstOf": _first_of}[self.operator](seen)
 
     def _unknown(self, outcome: _Outcome[_Member], now: datetime) -> LogicAnswer:
-        """Return the result for a composite without an answer. Its message names the unknown members."""
+        """Return the result for a composite without an answer. Its message names the unknown members.
+
+        If all of them are only briefly stale, the result is not `settled`: nothing is published, and the
+        composite is computed again when the first grace period ends.
+        """
         if outcome.abstains:
             text = f"every member of {self.operator} abstains"
             return LogicAnswer(active=None, reason=reasons.EXPIRED, message=text)
@@ -147,7 +166,11 @@ class Composite:
 
 
 def _member(reference: ScheduleReference, members: Members, now: datetime) -> _Member:
-    """Read the published answer of one member. It counts as unknown around a transition that is due."""
+    """Read the published answer of a provider that a composite references, and whether it abstains.
+
+    Once its announced transition is due, the answer counts as unknown until it publishes the new one. For the
+    kinds of third parties, whose announcement may be an estimate, that lasts only for `STALE_GRACE`.
+    """
     provider = members.seen(reference)
     verdict = verdict_of(provider, reference)
     view = value_of(provider)
@@ -195,11 +218,16 @@ def _unless(seen: Sequence[S], *, exception: bool) -> _Outcome[S]:
 
 
 def _not(seen: Sequence[S]) -> _Outcome[S]:
+    """Evaluate a composite's `not`: the opposite of its only member's answer. Unknown stays unknown."""
     (only,) = seen
     return _Outcome(active=None if only.active is None else not only.active, by=(only,))
 
 
 def _first_of(seen: Sequence[S]) -> _Outcome[S]:
+    """Evaluate a composite's `firstOf`: the answer of the first member that does not abstain on purpose.
+
+    If that member's answer is unknown, so is the result. If all members abstain, so does the composite.
+    """
     for index, member in enumerate(seen):
         if not member.abstains:
             return _Outcome(active=member.active, by=(member,), passed=tuple(seen[:index]))

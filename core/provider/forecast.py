@@ -41,6 +41,7 @@ class Forecast:
     sure: bool = False
 
     def __attrs_post_init__(self) -> None:
+        """Empty the namespace's cache of predictions if forecasts for another present time have filled it."""
         shared = self.members.shared
         if shared.now != self.now:
             shared.now = self.now
@@ -49,7 +50,8 @@ class Forecast:
     def change(self, logic: Logic, active: bool) -> datetime | None:  # noqa: FBT001 - a value, not a flag
         """Return when the answer next changes from `active`; with `back`, when it last changed to `active`.
 
-        Return None if there is no such change, or if it is unknown.
+        `logic` is the provider's compiled spec. The search jumps from one possible change (`edge`) to the
+        next, for a limited number of steps. Return None if there is no such change, or if it is unknown.
         """
         at = self.now
         instants = self._instants(logic)
@@ -70,10 +72,11 @@ class Forecast:
         )
 
     def active_until(self, logic: Logic, change: datetime | None) -> datetime | None:
-        """Return until when the answer is active at least, which may be `NO_END`; None if not even now.
+        """Return until when a provider is sure to stay active, which may be `NO_END`; None if not even now.
 
-        The search ends at `change`, or without it `_FAR` after the first edge. At that edge a member changes,
-        and the composite searches again.
+        A composite publishes this as `activeAtLeastUntil`. The search jumps from one possible change (`edge`)
+        to the next. It ends at `change`, the predicted next transition, or without one `_FAR` after the first
+        edge. At that edge a member changes, and the composite searches again.
         """
         at = self.now
         enough = change
@@ -90,12 +93,20 @@ class Forecast:
         return at if at != self.now else None
 
     def _instants(self, logic: Logic) -> int:
-        """Return how many instants a search may examine: `_LOOKS` divided by the number of providers."""
+        """Return how many instants a search may examine: `_LOOKS` divided by the number of providers.
+
+        `_LOOKS` is the budget of answers for one search. Each instant costs one answer of every provider
+        below `logic`, so a large composite cannot block the controller.
+        """
         # The limit does not depend on what other forecasts have left in `shared`, nor does the result.
         return _LOOKS // (len(nesting_of(logic.references, self.members).providers) or 1)
 
     def predict(self, reference: ScheduleReference, at: datetime) -> Prediction:
-        """Return what a provider says at an instant."""
+        """Return the answer of the referenced provider at `at`, and cache it for the other composites.
+
+        It is computed from the provider's spec if possible, else from its published status. It is unknown if
+        the references form a cycle or are nested too deeply.
+        """
         key = (reference.label, at, self.back, self.sure)
         known = self.members.shared.predictions
         if key not in known:
@@ -107,10 +118,11 @@ class Forecast:
         return known[key]
 
     def _published(self, reference: ScheduleReference, at: datetime) -> Prediction:
-        """Predict a provider's answer at `at` from its published status alone.
+        """Predict a provider's answer at `at` from its published status, if its spec does not determine it.
 
         The published answer holds up to its transition, and the opposite for one second beyond that. Any
-        other instant is unknown.
+        other instant is unknown. With `back`, the transition is the last one instead of the next. With
+        `sure`, an answer without an announced end counts only up to its `activeAtLeastUntil`.
         """
         verdict = verdict_of(self.members.seen(reference), reference)
         if verdict.active is None:

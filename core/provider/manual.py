@@ -33,7 +33,11 @@ class Manual(Unaided):
         return self._set(self.then, None, changes=False)
 
     def predict(self, at: datetime, forecast: Outlook) -> Prediction | None:
-        """Return the answer at `at`, and until when. Looking back, `then` applies since `until`."""
+        """Return a ManualSpotSchedule's answer at `at`, so that a composite can find its own transitions.
+
+        The prediction's `edge` says until when the answer lasts. In a search of the past it says since when:
+        the answer of `spec.then` has applied since `spec.until`.
+        """
         answer = super().predict(at, forecast)
         ended = self.until is not None and at >= self.until
         return attrs.evolve(answer, edge=self.until) if answer and forecast.back and ended else answer

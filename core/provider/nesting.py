@@ -53,12 +53,16 @@ def refusal_of(references: Sequence[ScheduleReference], members: Members) -> Log
 
 
 def _references(reference: ScheduleReference, members: Members) -> Sequence[ScheduleReference]:
+    """Return the providers that a composite references; none for another kind or an unreadable spec."""
     logic = members.logic(reference)
     return logic.references if logic is not None else ()
 
 
 def _above(references: Sequence[ScheduleReference], known: dict[str, Nesting]) -> Nesting:
-    """Return the Nesting of a provider, computed from the `known` nestings of its members."""
+    """Return the depth, the providers and any cycle below a composite with these `references`.
+
+    `known` has the same summary for each provider that the depth-first search has finished.
+    """
     # A member without a result is still being visited, so it contains this provider.
     below = {reference.label: known.get(reference.label, _CYCLE) for reference in references}
     if any(member.cyclic for member in below.values()):

@@ -33,7 +33,11 @@ class QueryLogic:
     references: tuple[ScheduleReference, ...] = ()
 
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:  # noqa: ARG002 - the history has its own times
-        """Return the query's last result, or the published answer until a new result has lasted `hold`."""
+        """Return whether a PrometheusSpotSchedule is active, from the last result of its query.
+
+        The published answer stays until a new result has lasted `query.hold` seconds (`spec.for`), so that
+        machines do not flap. A failed query gives no answer. Before the first result, nothing is published.
+        """
         history = inputs.query_history
         if history is None:
             return LogicAnswer(
@@ -94,6 +98,7 @@ def truth_of(answer: Any, *, hold_if_empty: bool = False) -> bool:
 
 
 def _unusable(message: str, detail: str = "") -> QueryError:
+    """Return the error for a response of Prometheus that is neither true nor false. `detail` quotes it."""
     return QueryError(reasons.QUERY_UNUSABLE, message, detail)
 
 

@@ -47,7 +47,9 @@ def publish(
     query_history: QueryHistory | None = None,
     clock_trusted_from: datetime | None = None,
 ) -> Publication:
-    """Return what to publish for a provider now.
+    """Compute the status and the Events that a provider's controller should write now, and when to requeue.
+
+    Without an answer, `status.active` keeps its value and Ready becomes False.
 
     Args:
         logic: the compiled spec of the provider, or the error if the spec is refused.
@@ -84,6 +86,11 @@ def publish(
 def _answer(
     logic: Logic | InvalidSpec, inputs: Inputs, now: datetime, clock_trusted_from: datetime | None
 ) -> LogicAnswer:
+    """Return the provider's answer, or why it has none: its spec is invalid, or the clock is wrong.
+
+    `logic` is the compiled spec, or the error from compiling it. A time before `clock_trusted_from` must be
+    wrong, and an answer for it could start or stop machines.
+    """
     if isinstance(logic, InvalidSpec):
         return LogicAnswer(active=None, reason=reasons.INVALID_SPEC, message=str(logic))
     if clock_trusted_from is not None and now < clock_trusted_from:
@@ -130,7 +137,7 @@ def _merge(
 
 
 def is_transition(stored: ProviderStatus, new: ProviderStatus) -> bool:
-    """Whether the answer has changed. A provider's first answer is no transition."""
+    """Whether a provider's answer has changed from `stored` to `new`. Its first answer is no transition."""
     return {stored.active, new.active} == {True, False}
 
 

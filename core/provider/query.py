@@ -53,7 +53,7 @@ class QueryResult:
 
     @property
     def text(self) -> str:
-        """The message with the detail."""
+        """Why the query has failed, for the condition Ready: our message, then the server's own words."""
         return f"{self.message}: {self.detail}" if self.detail else self.message
 
 
@@ -61,6 +61,7 @@ class QueryError(FivespotError):
     """A query has no truth value; `result` says why."""
 
     def __init__(self, reason: str, message: str, detail: str = "") -> None:
+        """Take reason and message for the schedule's condition Ready, and the server's words as `detail`."""
         self.result = QueryResult(None, reason, message, one_line(detail, _DETAIL_LENGTH))
         super().__init__(self.result.text)
 
@@ -88,7 +89,11 @@ class QueryHistory:
 
 
 def add_result(history: QueryHistory | None, result: QueryResult, at: float) -> QueryHistory:
-    """Return the history after one more attempt. The first failure after an answer is only counted."""
+    """Return the history of a Prometheus query after one more attempt, made at the monotonic time `at`.
+
+    The history says for how long the result has been the same, for `spec.for`. The first failure after an
+    answer is only counted, so that one lost request does not make the schedule lose its answer.
+    """
     if history is None:
         return QueryHistory(result=result, since=at, until=at, failures=int(result.active is None))
     failures = history.failures + 1 if result.active is None else 0
@@ -101,12 +106,16 @@ def add_result(history: QueryHistory | None, result: QueryResult, at: float) -> 
 
 
 def without_server(query: Query) -> QueryResult:
-    """Return the result of a query if the operator has named no server."""
+    """Return the failure to publish for a query if the provider runs without `--prometheus-url`."""
     return QueryResult(None, reasons.PROMETHEUS_NOT_CONFIGURED, query.own_server.refusal() or _NO_SERVER)
 
 
 def next_delay(query: Query, history: QueryHistory, jitter: float) -> float:
-    """Return the seconds until the next attempt. `jitter`, from 0 to 1, spreads many schedules' queries."""
+    """Return the seconds until a Prometheus query is sent again: its interval, or a back-off after failures.
+
+    `jitter`, from 0 to 1, spreads the queries of many schedules. `query.hold` is `spec.for`: how long a
+    changed result must last before it is published.
+    """
     if history.failures:
         longest = min(max(query.interval, 30.0), 300.0)
         return min(2.0 ** min(history.failures - 1, 10), longest) * (0.5 + 0.5 * jitter)

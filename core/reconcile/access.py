@@ -14,7 +14,8 @@ KEPT: Final = (
 def needs_access(machine: MachineView, node: NodeView | None, *, created: bool) -> bool:
     """Return whether a machine still has a host to give back, or a Node to clean up.
 
-    A closed plain Node counts: the deletion of a namespace may take the Secret before it reaches the machine.
+    If so, the controller keeps its connection to the machine's cluster after the kubeconfig Secret is lost. A
+    closed plain Node counts: the deletion of a namespace may take the Secret before it reaches the machine.
 
     Args:
         machine: the ScheduledMachine.

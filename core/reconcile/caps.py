@@ -83,6 +83,11 @@ class _StageSlots:
     """The slots of one stage: the machines that have just asked, that wait, and that have a slot."""
 
     def __init__(self, caps: Caps) -> None:
+        """Start with no slot taken. `caps` limits how many machines may be in one stage, joining or draining.
+
+        The tables are by machine key. `asking` has the requests that the next `deal` decides, `waiting` those
+        that it could not grant, and `busy` the machines that have a slot.
+        """
         self.caps = caps
         self.asking: dict[str, Claim] = {}
         self.waiting: dict[str, Claim] = {}
@@ -91,18 +96,22 @@ class _StageSlots:
         self.expired: dict[str, datetime | None] = {}
 
     def withdraw(self, key: str) -> None:
-        """Forget that a machine wants a slot."""
+        """Cancel a machine's request for a slot to join or drain. A slot that it already has stays taken."""
         self.asking.pop(key, None)
         self.waiting.pop(key, None)
 
     def drop(self, key: str) -> bool:
-        """Forget a machine. Return whether that frees a slot."""
+        """Cancel a machine's request, and take away its slot to join or drain. Return whether it had one."""
         self.withdraw(key)
         self.expired.pop(key, None)
         return self.busy.pop(key, None) is not None
 
     def deal(self, now: float, ends: float) -> list[str]:
-        """Expire old slots, and grant free ones until `ends`. Return the keys of machines to requeue."""
+        """Expire old slots to join or drain, and grant the free ones until the monotonic time `ends`.
+
+        Return the keys of the machines to requeue: those that got a slot, and those that have just asked and
+        now have to wait, so that their status can say so.
+        """
         for key in [key for key, busy in self.busy.items() if busy.ends <= now]:
             self.expired[key] = self.busy.pop(key).until
         everybody = {**self.waiting, **self.asking}
@@ -124,15 +133,20 @@ class SlotTable:
     """
 
     def __init__(self, caps: Mapping[Stage, Caps], policy: Policy) -> None:
+        """Take the limits on how many machines may join, and how many may drain, at once.
+
+        `policy` says for how long a joining machine may hold its slot.
+        """
         # A stage without a cap needs no table, since no machine waits for it.
         self._tables = {stage: _StageSlots(of) for stage, of in caps.items() if not of.none}
         self._policy = policy
         self.changed = False
 
     def ask(self, stage: Stage, machine: MachineView, *, failed: bool = False) -> Slot | None:
-        """Request a slot for a machine. Return GRANTED, WAITING, or None until the next `deal` decides.
+        """Request one of the limited slots to join or to drain (`stage`) for a machine.
 
-        If the machine's last try has `failed`, other machines come first.
+        Return GRANTED, WAITING, or None until the next `deal` hands out the free slots. A stage without a
+        limit is always granted. If the machine's last try has `failed`, other machines come first.
         """
         if (table := self._tables.get(stage)) is None:
             return Slot.GRANTED
@@ -148,7 +162,12 @@ class SlotTable:
         return None
 
     def seen(self, machine: MachineView, now: float, at: datetime) -> None:
-        """Update the slots with the stage in a machine's status. `at` is `now` on the wall clock."""
+        """Count a machine against the limit of joins or drains if its status shows that it is in one.
+
+        So the limits also count machines that began before a restart, or without asking. The machine loses a
+        slot of the other stage, and an expired slot is not renewed. `now` is monotonic; `at` is the same time
+        on the wall clock.
+        """
         if not self._tables or (found := under_way(machine.status, self._policy)) is None:
             return
         claim = claim_of(machine)
@@ -163,7 +182,7 @@ class SlotTable:
                 self.changed = True
 
     def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
-        """Record that a machine needs no new slot.
+        """Cancel a machine's request for a slot, because its decision begins neither a join nor a drain.
 
         Also free the slot that it has if its status shows no join or drain, or if `status` is None because
         the machine is gone.
@@ -175,25 +194,38 @@ class SlotTable:
                 table.withdraw(key)
 
     def refused(self, key: str) -> None:
-        """Free the slot of a machine that the API server refuses to create. Its next try needs a new one."""
+        """Free the slot of a machine that the API server refuses to create. Its next try needs a new one.
+
+        Slots limit how many machines join at once, so this lets a waiting machine begin.
+        """
         if (table := self._tables.get(Stage.PROVISIONING)) is not None:
             self.changed |= table.drop(key)
 
     def deal(self, now: float) -> list[str]:
-        """Grant the free slots. Return the keys of the machines to requeue, whose request is now decided."""
+        """Grant the free slots to join or drain. Return the keys of machines whose request is decided.
+
+        The caller requeues these machines. `now` is monotonic.
+        """
         self.changed = False
         # This end counts until the machine's status shows another one.
         ends = now + self._policy.usual_join.total_seconds()
         return [key for table in self._tables.values() for key in table.deal(now, ends)]
 
     def next_expiry(self) -> float | None:
-        """Return when the next slot expires in a stage that has waiting machines; None if there is none."""
+        """Return when the next slot expires in a stage that has waiting machines; None if there is none.
+
+        The caller runs `deal` at that monotonic time, so that a waiting machine gets the slot to join or
+        drain.
+        """
         tables = (table for table in self._tables.values() if table.waiting)
         return min((busy.ends for table in tables for busy in table.busy.values()), default=None)
 
 
 def claim_of(machine: MachineView, *, failed: bool = False) -> Claim:
-    """Return a machine's Claim on a slot. `failed` says that its last try failed, even if status does not."""
+    """Return a machine's place in the queue for slots to join or drain: its cluster, priority and age.
+
+    A machine whose last try has failed comes last. `failed` says so even if status does not.
+    """
     meta = machine.metadata
     spec = machine.spec
     claim = Claim(
@@ -207,6 +239,11 @@ def claim_of(machine: MachineView, *, failed: bool = False) -> Claim:
 
 
 def _cluster_of(machine: MachineView) -> Cluster:
+    """Return the namespace and name that identify a machine's cluster, for the limits per cluster.
+
+    For a plain Node, the name is that of its kubeconfig Secret. Both are empty in the controller's own
+    cluster.
+    """
     intent = machine.intent
     if intent.in_own_cluster:
         return "", ""
@@ -215,9 +252,10 @@ def _cluster_of(machine: MachineView) -> Cluster:
 
 
 def admit(waiting: Iterable[Claim], under_way: Iterable[Claim], caps: Caps) -> tuple[str, ...]:
-    """Return the keys of the machines that may begin now: by priority, then by age. Failed ones come last.
+    """Return the keys of the waiting machines that may begin to join or drain now, within `caps`.
 
-    A machine whose cluster is full does not block the machines after it.
+    `under_way` are the machines that have a slot already. The order is by priority, then by age; machines
+    whose last try has failed come last. A machine whose cluster is full does not block the machines after it.
     """
     used = Counter(claim.cluster for claim in under_way)
     total = used.total()
@@ -234,7 +272,11 @@ def admit(waiting: Iterable[Claim], under_way: Iterable[Claim], caps: Caps) -> t
 
 
 def begins(stored: ScheduledMachineStatus, decision: Decision) -> Stage | None:
-    """Return the stage that a decision would begin; None if it begins none."""
+    """Return whether a decision would begin a join or a graceful drain, and so needs a slot; else None.
+
+    `stored` is the status before the decision. Slots limit how many machines join or drain at once. An
+    emergency removal never waits for one.
+    """
     actions = actions_in(decision.groups)
     if any(isinstance(action, Create) and action.role is Role.MACHINE for action in actions):
         return Stage.PROVISIONING
@@ -247,7 +289,10 @@ def begins(stored: ScheduledMachineStatus, decision: Decision) -> Stage | None:
 
 
 def under_way(status: ScheduledMachineStatus, policy: Policy) -> UnderWay | None:
-    """Return the stage that a machine is in, according to its status; None if it needs no slot."""
+    """Return whether the status shows a join or a drain in progress, and until when it holds a slot.
+
+    Slots limit how many machines join or drain at once. Return None if the machine needs none.
+    """
     shutdown = status.shutdown
     coming = status.provisioning
     if shutdown is not None:
@@ -260,7 +305,11 @@ def under_way(status: ScheduledMachineStatus, policy: Policy) -> UnderWay | None
 
 
 def _usual_join(status: ScheduledMachineStatus, policy: Policy) -> timedelta:
-    """Return how long a joining host holds its slot."""
+    """Return for how long a joining host counts against the limit of concurrent joins.
+
+    That is twice the time of its last join, within bounds, so that a host that is switched off does not block
+    the others.
+    """
     last = status.last_join
     if last is None or last.started_at is None or last.joined_at is None:
         return policy.usual_join
@@ -268,5 +317,6 @@ def _usual_join(status: ScheduledMachineStatus, policy: Policy) -> timedelta:
 
 
 def _order(claim: Claim) -> tuple[bool, int, bool, float, str]:
+    """Return the sort key of a machine that waits for a slot: failed ones last, then by priority and age."""
     age = claim.created_at.timestamp() if claim.created_at is not None else 0.0
     return claim.failed, -claim.priority, claim.created_at is None, age, claim.key

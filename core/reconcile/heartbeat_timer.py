@@ -29,10 +29,11 @@ class HeartbeatTimer:
     """When the first heartbeat arrived that has ignored these triggers with this setup."""
 
     def measure(self, node: Known[NodeView], monotonic: float) -> HeartbeatAge:
-        """Record the Node's present heartbeat, and return for how long it has been unchanged.
+        """Record the agent's heartbeat annotation on the Node, and return for how long it has been unchanged.
 
-        While the Node cannot be read, return the length of that outage instead. The heartbeat does not age
-        during an outage, because the agent may be unable to write.
+        The decision recognises a silent agent by this age. It is measured on the controller's `monotonic`
+        clock, because the host's clock may be wrong. While the Node cannot be read, return the length of that
+        outage instead. The heartbeat does not age during an outage, because the agent may be unable to write.
         """
         if isinstance(node, Unknown):
             if self._unread_since is None:
@@ -60,9 +61,10 @@ class HeartbeatTimer:
         )
 
     def _repeated_for(self, node: NodeView | None, *, arrived: bool) -> timedelta:
-        """Return for how long new heartbeats have ignored the same triggers (`HeartbeatAge.repeated_for`).
+        """Return for how long the agent's new heartbeats have failed to mention the same triggers.
 
-        `arrived` says that the heartbeat is new in this observation.
+        An agent that omits a trigger for long does not support it. The time restarts when the annotations
+        that configure the agent change. `arrived` says that the heartbeat is new in this observation.
         """
         setup = tuple(map(node.annotations.get, _SETUP)) if node else ()
         ignored = ignored_triggers(TRIGGERS, node) if node else ()

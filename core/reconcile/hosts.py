@@ -39,8 +39,9 @@ def shares_host(one: MachineView, other: MachineView) -> bool:
 def killed_by(machine: MachineView, known: Iterable[MachineView] = ()) -> str:
     """Return the name of another machine with the same host whose kill switch is on; else empty.
 
-    Commands use this for `Observation.host_killed_by`. If `known` has no other machine with this host, the
-    machine's status decides, and the result is a placeholder instead of a name.
+    A kill switch keeps all machines of its host out. Commands use this for `Observation.host_killed_by`, with
+    the machines that they have read as `known`. If none of those has this host, the machine's status decides,
+    and the result is a placeholder instead of a name.
     """
     others = [it for it in known if shares_host(machine, it) and it.metadata.name != machine.metadata.name]
     if others:
@@ -55,6 +56,7 @@ class Sharing(Generic[T]):
     """A two-way index of keys and values, to find keys that share a value, such as machines with one host."""
 
     def __init__(self) -> None:
+        """Start an empty two-way index: the value of each key, such as a machine's host, and the reverse."""
         self._thing: dict[str, T] = {}
         self._keys: dict[T, list[str]] = {}
 
@@ -63,7 +65,11 @@ class Sharing(Generic[T]):
         return self._thing.get(key)
 
     def put(self, key: str, thing: T | None) -> tuple[str, ...]:
-        """Set the value of a key; None removes it. Return the keys for which `other` may have changed."""
+        """Set the value of a key, such as the host of a machine; None removes it.
+
+        Return the keys for which `other` may now name a different key, so that the caller can requeue them.
+        `other` depends only on the first two keys of a value, in sorted order.
+        """
         before = self._thing.pop(key, None)
         if thing is not None:
             self._thing[key] = thing
@@ -113,6 +119,12 @@ class Hosts:
         enqueue: Callable[[Iterable[str]], None],
         installed: Callable[[MachineView], str] = lambda _: "",
     ) -> None:
+        """Track which machines name the same host, so that only one of them uses it at a time.
+
+        `views` has the cached machines by key, and `enqueue` requeues keys. `exists` returns whether a
+        machine's CAPI Machine is in the cache. `installed` returns the host in its infrastructure object, or
+        empty.
+        """
         self._views = views
         self._exists = exists
         self._enqueue = enqueue
@@ -124,7 +136,11 @@ class Hosts:
         self._waiting: dict[str, dict[str, str]] = {}
 
     def changed(self, key: str) -> None:
-        """Index a machine that was added, changed or deleted."""
+        """Update the index of hosts after the machine `key` was added, changed or deleted.
+
+        Requeue the machines that this affects: those that share its host or its kill switch, or wait for the
+        host.
+        """
         # A host that is in use stays the machine's, even if its address is edited.
         if not self._use(key):
             self._index(key)
@@ -146,14 +162,19 @@ class Hosts:
         return self._sharing.having((namespace, host))
 
     def other_with_kill_switch(self, key: str) -> MachineView | None:
-        """Return another machine with the same host whose kill switch is on."""
+        """Return another machine with the same host whose kill switch is on.
+
+        That switch keeps the machine `key` out, too: the owner wants the host back, whichever machine lends
+        it.
+        """
         killed = self._killed.having(self._sharing.get(key))
         return next((self._views.get(other) for other in killed if other != key), None)
 
     def with_kill_switch(self, view: MachineView) -> MachineView:
         """Return the view with its kill switch on if another machine with the same host has it on.
 
-        This is for the estimates that precede a decision.
+        That switch removes this machine, too. The controller needs this before the decision, to estimate how
+        urgent the machine is.
         """
         if self.other_with_kill_switch(view.metadata.key) is None:
             return view
@@ -162,7 +183,8 @@ class Hosts:
     def claim(self, key: str) -> str:
         """Reserve the machine's host before a create. Return why the host is taken; empty on success.
 
-        If the host is taken, this machine is requeued when that changes.
+        Several machines may name one host, but only one may join at a time. If the host is taken, this
+        machine is requeued when that changes.
         """
         self._index(key)
         for other in self._sharing.others(key):
@@ -174,7 +196,7 @@ class Hosts:
         return ""
 
     def release(self, key: str) -> None:
-        """End the reservation of a machine that creates nothing now.
+        """End a machine's reservation of its host, as it creates nothing now, and requeue machines that wait.
 
         The host still counts as taken while the machine's CAPI Machine exists.
         """
@@ -182,6 +204,10 @@ class Hosts:
         self._wake(key)
 
     def _index(self, key: str) -> None:
+        """File a machine under the host in its spec, and requeue the machines for which the sharing changes.
+
+        A machine that is gone, or is deleted and has lost our finalizer, has no host.
+        """
         view = self._views.get(key)
         host = (
             (view.metadata.namespace, view.host)
@@ -191,6 +217,11 @@ class Hosts:
         self._enqueue(self._sharing.put(key, host))
 
     def _index_kill_switch(self, key: str) -> None:
+        """Record whether a machine's kill switch is on for its host.
+
+        If that has changed, requeue the other machines with this host, because the switch keeps them out,
+        too.
+        """
         view = self._views.get(key)
         before = self._killed.get(key)
         host = self._sharing.get(key) if view is not None and view.intent.kill_switch else None

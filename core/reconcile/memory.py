@@ -90,7 +90,11 @@ class Memory:
     heartbeat: HeartbeatTimer = attrs.Factory(HeartbeatTimer)
 
     def waits_until(self, timeout: float, now: float, *, pending: bool) -> float | None:
-        """Return until when to wait for watches that have not synced yet (`pending`); None to decide now."""
+        """Return until when to wait for watches that have not synced yet (`pending`); None to decide now.
+
+        The wait keeps a reconcile from deciding on empty caches. It ends `timeout` seconds after the first
+        call with `pending`. `now` and the result are monotonic.
+        """
         if not pending:
             self.waiting_since = None
             return None
@@ -101,7 +105,9 @@ class Memory:
     def head_start_until(self, now: float, *, owner_waits: bool) -> float | None:
         """Return until when `Reconciler.stop_work` leaves the pods to the normal removal; None for no wait.
 
-        This also sets `stops_work`, which is true once that wait is over.
+        `owner_waits` says that a reclaim or the kill switch wants the host back. From the first such call,
+        the reconcile has `HEAD_START` seconds to end the pods. Then this sets `stops_work`, and `stop_work`
+        deletes them itself. Without `owner_waits`, all of that is reset. Times are monotonic.
         """
         if not owner_waits:
             self.owner_waits_since = None
@@ -117,7 +123,12 @@ class Memory:
     def recall(
         self, obs: Observation, now: datetime, monotonic: float, recording: Recording = _NO_RECORDING
     ) -> Observation:
-        """Update the memory from a new observation, and return the observation with the remembered fields."""
+        """Update the memory from a new observation, and return the observation with the remembered fields.
+
+        A decision is pure, so it gets from here what no object in the cluster shows: the last failure, our
+        evictions, the age of the heartbeat and of pods, and jumps of the clock. `recording` says whether this
+        process keeps `status.record`, the machine's history.
+        """
         capi = value_of(obs.capi_machine)
         if capi is not None and is_ours(capi.metadata, obs.machine.metadata, None):
             self.provider_id = capi.provider_id or self.provider_id
@@ -159,7 +170,8 @@ class Memory:
     def _unseen(self, obs: Observation, recording: Recording) -> Unseen | None:
         """Return the period without a controller before this process became leader.
 
-        Return None once this process has written the status, or if it keeps no record.
+        `status.record`, the machine's history, has to account for that gap. Return None once this process has
+        written the status, or if it keeps no record.
         """
         if not recording.is_on or self.status_written_at is not None:
             return None
@@ -168,12 +180,20 @@ class Memory:
         return Unseen(recording.led_until, self.confirmed_at, self.ready_changed_at)
 
     def confirm(self, now: datetime, *, is_right: bool) -> None:
-        """Record the first time at which the stored status `is_right`: it needed no write and no action."""
+        """Record the first time at which the stored status `is_right`: it needed no write and no action.
+
+        For a new leader, that time ends the period without a controller in `status.record`.
+        """
         if is_right and self.confirmed_at is None:
             self.confirmed_at = now
 
     def remember(self, outcome: Outcome, now: datetime) -> bool:
-        """Store the outcome of the actions for the next observation. Return whether to requeue at once."""
+        """Store the outcome of the actions for the next observation. Return whether to requeue at once.
+
+        It keeps the failure with its first time, the evicted pods, and the evictions that a
+        PodDisruptionBudget has blocked. The result is true if pods were evicted, the blocked ones have
+        changed, or a failure has ended.
+        """
         failed = outcome.failed
         before = self.failure
         blocked = tuple(sorted(outcome.blocked, key=lambda entry: entry.uid))
@@ -196,14 +216,19 @@ class Memory:
     def must_resend(self, status: ScheduledMachineStatus, now: datetime) -> bool:
         """Whether to write an unchanged status again, because the API server has dropped fields of it.
 
-        Only the response to a write shows whether the server stores all fields now.
+        An outdated CRD causes that. Only the response to a write shows whether the server stores all fields
+        now. So a new process writes once if the status reports the fault, and then retries at intervals.
         """
         if self.status_written_at is None:
             return condition(status.conditions, reasons.STATUS_STORED) is not None
         return (retry_at := self._status_retry_at()) is not None and retry_at <= now
 
     def _status_retry_at(self) -> datetime | None:
-        """Return when to retry a status write of which the API server dropped fields; else None."""
+        """Return when to retry a status write of which the API server dropped fields; else None.
+
+        An outdated CRD causes that, and only a new write shows whether it was updated. This also records
+        since when the fields are dropped, from which the interval is computed.
+        """
         if self.pruned is None or self.status_written_at is None:
             self.pruned_since = None
             return None
@@ -211,7 +236,11 @@ class Memory:
         return recheck_at(self.pruned_since, self.status_written_at)
 
     def wake_times(self, decision: Decision, now: datetime, monotonic: float) -> tuple[datetime | float, ...]:
-        """Return when to reconcile again, by the wall clock or the monotonic one."""
+        """Return when to requeue the machine: a datetime is of the wall clock, a float of the monotonic one.
+
+        The times are the one that the decision asks for, the retry of a status write that lost fields, and
+        the back-off of blocked evictions.
+        """
         times: list[datetime | float] = []
         spot = decision.status.spot_schedule
         if decision.wake_at is not None:
@@ -230,9 +259,10 @@ class Memory:
         return tuple(times)
 
     def _clock_set_by(self, now: datetime, monotonic: float, *, removing: bool) -> timedelta:
-        """Return how far the wall clock has jumped during this removal.
+        """Return how far the wall clock has jumped since this process first saw the machine's removal.
 
-        A shift below `STEERING`, as from a time server that slews the clock, counts as 0.
+        The decision corrects the removal's deadlines by it, so that setting the clock does not shorten or
+        prolong a drain. A shift below `STEERING`, as from a time server that slews the clock, counts as 0.
         """
         if not removing:
             self.clock_origin = None
@@ -248,6 +278,9 @@ class Memory:
 
         The response to an eviction contains no pod for the cache. The watch reports the deletion later, and
         much later if it has to be restarted.
+
+        This also updates `self.drain`, which detects pods that come back after an eviction, and forgets
+        evicted pods that the cache no longer lists.
         """
         # The pods of a closed Node are watched for as long as it stays closed.
         past = len(self.drain.owners) - len(pods.value) if isinstance(pods, Present) else 0
@@ -262,16 +295,21 @@ class Memory:
         return Present(tuple([self._as_ended(pod) if pod.uid in self.evicted else pod for pod in pods.value]))
 
     def _as_ended(self, pod: PodView) -> PodView:
-        """Return the pod as the cache will show it once the watch reports our eviction or deletion."""
+        """Return the pod as the cache will show it once the watch reports our eviction or deletion.
+
+        `self.forced` has the uids of the pods that we have deleted with a short grace period.
+        """
         if pod.uid not in self.forced:
             return attrs.evolve(pod, deleting=True)
         # Only a first deletion forces a pod.
         return attrs.evolve(pod, deleting=True, forced=pod.forced or not pod.deleting, shortened=True)
 
     def _ages(self, obs: Observation, now: datetime, monotonic: float) -> Mapping[str, timedelta]:
-        """Return for how long each pod that has to go has been seen, by uid, for `Observation.pod_ages`.
+        """Return for how long this process has seen each pod that a drain has to end, by uid.
 
-        The age of a pod restarts if it gains or loses the label that skips drains.
+        It remembers when it first saw each one. Pods of the first list also get the time for which status has
+        reported them, so that a restart of the controller does not reset their age. The age of a pod restarts
+        if it gains or loses the label that skips drains.
         """
         if isinstance(obs.pods, Unknown):
             return {}
@@ -286,11 +324,16 @@ class Memory:
 
 
 def _is_short_deletion(action: Action) -> TypeGuard[DeletePod | EvictPod]:
+    """Whether an action ends a pod at short notice: a deletion, or an eviction with 1 second of grace."""
     return isinstance(action, DeletePod) or (isinstance(action, EvictPod) and action.grace_seconds == 1)
 
 
 def _reported_for(obs: Observation, pod: PodView, now: datetime) -> float:
-    """Return the seconds for which an earlier controller may have seen a pod on a closed Node."""
+    """Return the seconds for which an earlier controller may have seen a pod on a closed Node.
+
+    That is the time since both the pod has arrived and status has reported PodsOnClosedNode; else 0. It keeps
+    a restart of the controller from resetting the pod's age.
+    """
     found = condition(obs.machine.status.conditions, reasons.NODE_UNDISTURBED)
     since = found.last_transition_time if found and found.reason == reasons.PODS_ON_CLOSED_NODE else None
     if since is None or pod.arrived_at is None:

@@ -60,6 +60,7 @@ class StepFailed(FivespotError):  # noqa: N818 - the next observation has it as 
     def __init__(
         self, action: act.Action, reason: str, message: str, retry_after: float | None = None
     ) -> None:
+        """Take the action that failed, the API's reason and message, and the seconds until a retry."""
         self.kind, self.step = step_of(action)
         super().__init__(self.step, reason, message)
         self.reason = reason
@@ -87,7 +88,11 @@ class Outcome:
     blocked: list[BlockedEviction] = attrs.field(factory=list)
 
     def add(self, group: act.Group, errors: Iterable[BaseException | None]) -> bool:
-        """Record how each action of a group has ended. Return whether the next group may start."""
+        """Record how each action of a group has ended. Return whether the next group may start.
+
+        `errors` has None for an action that has succeeded. A failure or a failed precondition (`Outdated`)
+        stops the later groups only if this group is `required`. Any other exception is raised again.
+        """
         failed = None
         outdated = False
         for error in errors:

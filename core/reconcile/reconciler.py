@@ -31,7 +31,10 @@ _RECOUNT: Final = 60.0
 
 
 def confirmed(obs: Observation, reads: Mapping[Part, Known[Any]]) -> Observation:
-    """Return the observation with the results of live reads."""
+    """Return the observation with cached parts replaced by `reads`, which come from the API server.
+
+    It also marks these parts as read live, so that the next decision does not ask for them again.
+    """
     changes: dict[str, Any] = {part.value: seen for part, seen in reads.items()}
     return attrs.evolve(
         obs,
@@ -76,7 +79,13 @@ class Reconciler:
     decide: Callable[[Observation, datetime, Policy], Decision] = decide
 
     async def reconcile(self, key: str, view: MachineView, memory: Memory) -> Result:
-        """Reconcile a machine once: observe, decide, write the status and perform the actions."""
+        """Reconcile a machine once: observe, decide, write the status and perform the actions.
+
+        If the status records an intent that the actions depend on, it is written before them. Otherwise it is
+        only a report, which is written afterwards, and may be postponed or left to the next reconcile. The
+        machine may first have to wait for its watches to sync, or for a slot to join or drain. `memory` keeps
+        state between reconciles, and the result says when to requeue.
+        """
         pending = self.observer.follow(view, memory)
         timeout = URGENT_TIMEOUT if self.urgent else sync_timeout(self.fleet_size())
         if (until := memory.waits_until(timeout, self.clock.monotonic(), pending=pending)) is not None:
@@ -123,9 +132,10 @@ class Reconciler:
         return result
 
     async def stop_work(self, view: MachineView, memory: Memory) -> Result:
-        """Cordon the Node and delete its pods if the owner waits for the host.
+        """Cordon the Node and delete its pods if a reclaim or the kill switch wants the host back.
 
-        This runs concurrently with `reconcile`, and needs no stored status.
+        This is the fallback for a `reconcile` that is slow or blocked, so it runs concurrently and needs no
+        stored status. It first leaves `reconcile` `HEAD_START` seconds to end the pods itself.
         """
         way = way_of(view)
         context = way.context_of(self._observe(view, memory), self.clock.now(), self.policy)
@@ -162,6 +172,7 @@ class Reconciler:
             memory.spec_check = value_of(obs.spec_check)
 
     async def _perform(self, view: MachineView, decision: Decision, memory: Memory) -> Outcome:
+        """Perform the actions of a decision. If one deletes the Node, update the watches at once."""
         outcome = await self.performer.perform(view, decision.groups)
         if any(isinstance(action, DeleteNode) for action in actions_in(decision.groups)):
             # End the stream of its pods before that opens a connection: the next reconcile is not urgent.
@@ -169,7 +180,11 @@ class Reconciler:
         return outcome
 
     def _count_answer(self, view: MachineView, decision: Decision) -> tuple[float, ...]:
-        """Count the read of the provider's answer in the metrics. Return when to requeue and count again."""
+        """Count the read of the provider's answer in the metrics. Return when to requeue and count again.
+
+        While the provider cannot be read, the machine is requeued so that the error counter keeps growing.
+        Otherwise the result is empty.
+        """
         spot = decision.status.spot_schedule
         if self.metrics is None or spot is None or not needs_provider(decision.status.conditions):
             return ()
@@ -177,6 +192,11 @@ class Reconciler:
         return () if spot.resolved else (self.clock.monotonic() + _RECOUNT,)
 
     def _observe(self, view: MachineView, memory: Memory) -> Observation:
+        """Return the observation for a decision: the caches, and what `memory` has from earlier reconciles.
+
+        If another machine with the same host has its kill switch on, name it, because it keeps this one out,
+        too.
+        """
         seen = self.observer.observe(view, memory)
         obs = memory.recall(seen, self.clock.now(), self.clock.monotonic(), self.recording)
         other = self.hosts.other_with_kill_switch(view.metadata.key) if obs.same_host else None
@@ -196,9 +216,11 @@ class Reconciler:
         return result if stored or result.error else attrs.evolve(result, progress=Progress.OUTDATED)
 
     async def _decide(self, view: MachineView, memory: Memory) -> tuple[Decision, datetime, bool] | None:
-        """Return the decision, its instant, and whether a live read failed, so that the caller must retry.
+        """Observe and decide. Return the decision, its instant, and whether a live read has failed.
 
-        Return None while the slot allocator has not answered whether the machine may begin.
+        After a failed read, the caller must retry. A decision may ask to confirm cached objects by live
+        reads; it is then made again with their results. Return None while the slot allocator has not answered
+        whether the machine may begin to join or drain.
         """
         obs = self._observe(view, memory)
         unread = False

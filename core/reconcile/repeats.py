@@ -42,20 +42,32 @@ class Repeats:
     at: float = -math.inf
 
     def due(self, now: float, longest: float = _LONGEST) -> float:
-        """Return when the write may be repeated, now that it is undone again."""
+        """Return when to repeat a write that another program has undone again. Times are monotonic.
+
+        The first `TOLERATED` repeats are due at once. Then the delay doubles up to `longest` seconds, so that
+        the two programs do not flood the API server.
+        """
         if self.times < TOLERATED:
             return now
         return max(now, self.at + min(2.0 ** min(self.times - TOLERATED, 10), longest))
 
     def wrote(self, now: float, *, undone: bool) -> None:
-        """Record a successful write. `undone`: it repeats the last one."""
+        """Record a successful write, for the back-off against a program that keeps undoing it.
+
+        `undone` says that it repeats our last write, and raises the count. Any other write resets the count,
+        and so does a long pause.
+        """
         before = self.times if now - self.at < _FORGOTTEN else 0
         self.times = before + 1 if undone else 0
         self.at = now
 
 
 def changes_of(action: NodeWrite, node: NodeView) -> Changes:
-    """Return what an action changes on a Node."""
+    """Return the labels, annotations, taints and cordon that an action changes on a Node.
+
+    The keys are `(kind, name)`, and the value None means a removal. The caller compares them with our earlier
+    writes, to detect a program that keeps undoing them.
+    """
     taints: tuple[FoundTaint, ...] | None = None
     cordoned: bool | None = None
     labels: Mapping[str, str | None] = {}
@@ -87,6 +99,7 @@ def changes_of(action: NodeWrite, node: NodeView) -> Changes:
 
 
 def _values(taints: Iterable[FoundTaint]) -> dict[str, str]:
+    """Return the value of each taint by `key:effect`, which identifies a taint on a Node."""
     return {f"{taint.key}:{taint.effect}": taint.value or "" for taint in taints}
 
 
@@ -107,9 +120,11 @@ class NodeHistory:
     _report_until: float = attrs.field(init=False, default=-math.inf)
 
     def waits_until(self, action: NodeWrite, changes: Changes, now: float, *, urgent: bool) -> float | None:
-        """Return until when to delay an action whose changes keep being undone; None to perform it now.
+        """Return until when to delay a Node write that another program keeps undoing; None to write now.
 
-        A delay also starts or extends the failure that `report` returns.
+        Without the delay, the two would flood the API server. An `urgent` write, for a reclaim or the kill
+        switch, waits at most a second. A delay also starts or extends the failure that `report` returns for
+        the status. Times are monotonic.
         """
         keys = _purpose(changes)
         longest = _LONGEST_IF_URGENT if urgent else _LONGEST
@@ -125,7 +140,11 @@ class NodeHistory:
         return due
 
     def wrote(self, changes: Changes, now: float, *, urgent: bool) -> None:
-        """Record a successful write."""
+        """Record a successful write to the Node, and count each change that repeats our last one.
+
+        A repeat means that another program has undone the change, and the count sets the back-off. `urgent`
+        writes, for a reclaim or the kill switch, are counted separately.
+        """
         for key in changes:
             if self._is_undone(key, changes):
                 self._repeats.setdefault((key, urgent), Repeats()).wrote(now, undone=True)
@@ -134,28 +153,33 @@ class NodeHistory:
         self._written |= changes
 
     def report(self, now: float, *, urgent: bool) -> tuple[StepFailed, float] | None:
-        """Return the failure that reports undone writes, and until when it applies; None without one.
+        """Return the failure that says that another program undoes our writes to the Node, and when it ends.
 
-        The failure lasts beyond each repeated write. Otherwise the status would flap.
+        The failure lasts beyond each repeated write. Otherwise the status would flap. Return None without
+        one, or if it is about writes of the other urgency; `urgent` are those for a reclaim or the kill
+        switch.
         """
         if self._report is None or now >= self._report_until or urgent is not self._report_is_urgent:
             return None
         return self._report, self._report_until
 
     def _is_undone(self, key: Key, changes: Changes) -> bool:
+        """Whether we are writing the same value to `key` as last time, so another program has reverted it."""
         return (key, changes[key]) in self._written.items()
 
 
 def _purpose(changes: Changes) -> list[Key]:
-    """Return the keys of the most important kind in a patch, by `_KINDS`. Only they decide if it is delayed.
+    """Return the keys of the most important kind in a Node patch: taint, cordon, annotation, then label.
 
-    So an undone label cannot delay the taint that closes a Node.
+    Only these keys decide whether the patch is delayed because another program keeps undoing it. So an undone
+    label cannot delay the taint that closes a Node.
     """
     first = min((kind for kind, _ in changes), key=_KINDS.index, default=None)
     return sorted(key for key in changes if key[0] == first)
 
 
 def _message(undone: Iterable[Key]) -> str:
+    """Return the status message about parts of a Node, as `(kind, name)`, that another program reverts."""
     what = ", ".join(f"the {kind} {name}".strip() for kind, name in undone)
     return (
         f"another program keeps undoing the change of {what}, so each repeat waits, for up to a minute; "

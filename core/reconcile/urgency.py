@@ -37,7 +37,7 @@ def urgency_of(
     released: bool = False,
     provider: ProviderView | None = None,
 ) -> Urgency:
-    """Return how urgent a machine is.
+    """Return the machine's priority in the work queue, so that a waiting owner comes before routine work.
 
     Args:
         machine: the ScheduledMachine.
@@ -79,7 +79,11 @@ def _may_have_to_leave(machine: MachineView, provider: ProviderView | None) -> b
 
 
 def only_reports_creation(stored: ScheduledMachineStatus, decision: Decision) -> bool:
-    """Whether a decision only records a new Machine whose host has not joined. No host waits for that."""
+    """Whether a decision has no action or warning, and only records a new Machine whose host has not joined.
+
+    No host waits for that status write, so a busy controller may postpone it. `stored` is the status before
+    the decision.
+    """
     new = decision.status
     if decision.groups or any(event.severity is EventType.WARNING for event in decision.events):
         return False
@@ -106,5 +110,8 @@ def sync_timeout(machines: int) -> float:
 
 
 def leaves_without_drain(capi: CapiMachineView) -> bool:
-    """Whether the Machine is being deleted with the annotation that makes Cluster API skip the drain."""
+    """Whether the Machine is being deleted with the annotation that makes Cluster API skip the drain.
+
+    Cluster API is then already freeing the host, so the remaining clean-up is not urgent.
+    """
     return capi.metadata.deleting and EXCLUDE_NODE_DRAINING in capi.metadata.annotations

@@ -47,6 +47,8 @@ class CalendarEnd:
 def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
     """Return the earlier of `validThrough` and the last day that `5spot calendar` read; None if neither.
 
+    After that day the schedule is never active, or knows no holidays, so `lint` and a gauge warn in time.
+
     Args:
         schedule: a whole object with a valid spec.
     """
@@ -67,9 +69,9 @@ def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
 
 
 def missing_holidays(holidays: Sequence[str], now: datetime) -> str | None:
-    """Return advice if the year of the last holiday is over or ends within `NOTICE`; else None.
+    """Return `lint`'s advice if the year of a market's last holiday is over or ends within `NOTICE`.
 
-    The end of that year is our guess at the end of the calendar.
+    The end of that year is our guess at the end of the calendar. Return None if there is time left.
     """
     year = max((int(text.rpartition("/")[2][:4]) for text in holidays), default=None)
     if year is None or date(year, 12, 31) - now.date() >= NOTICE:

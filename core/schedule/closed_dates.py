@@ -14,9 +14,11 @@ _OTHER_WAY: Final = "or keep the closed dates in a schedule of their own, and co
 
 
 def dates_still_open(spec: ScheduleSpec, line: Line, today: int | None) -> Iterator[tuple[str, str, str]]:
-    """Yield field, value and advice for closed dates that are still open.
+    """Yield field, value and `lint`'s advice for closed dates on which the schedule is still active.
 
-    `holidays` and `overrides` each yield only their first one. Dates before `today` do not count.
+    A holiday closes only the windows of its own date, so a night from the day before reaches into it. `line`
+    has the active local times of `spec`. `holidays` and `overrides` each yield only their first such date.
+    Dates before `today`, in days since 1970, do not count.
     """
     for entries in (_holidays(spec), _overrides(spec)):
         found = (
@@ -33,7 +35,11 @@ def dates_still_open(spec: ScheduleSpec, line: Line, today: int | None) -> Itera
 
 
 def _holidays(spec: ScheduleSpec) -> Iterator[tuple[str, str, Days, tuple[int, int]]]:
-    """Yield field, value, day and closed seconds for both ends of each holiday that no override replaces."""
+    """Yield the first and the last day of each holiday, to check that they are really closed.
+
+    Each item has the field, its value, the day, and the closed range in seconds after midnight. A day that an
+    override gives its own windows is left out.
+    """
     reopened = [
         days_of(text) for entry in spec.overrides if entry.windows is not None for text in entry.dates
     ]
@@ -45,7 +51,11 @@ def _holidays(spec: ScheduleSpec) -> Iterator[tuple[str, str, Days, tuple[int, i
 
 
 def _overrides(spec: ScheduleSpec) -> Iterator[tuple[str, str, Days, tuple[int, int]]]:
-    """Yield field, value, days and closed seconds for each part of a day that an override closes."""
+    """Yield each part of a day that an override closes, to check that it is really closed.
+
+    Each item has the field, its value, the days, and the closed range in seconds after midnight: the whole
+    day, the time before `open`, or the time after `close`.
+    """
     for index, entry in enumerate(spec.overrides):
         closed = [_WHOLE_DAY] if entry.windows == () else []
         closed += [(0, grammar.seconds(entry.open))] if entry.open is not None else []
@@ -56,7 +66,11 @@ def _overrides(spec: ScheduleSpec) -> Iterator[tuple[str, str, Days, tuple[int, 
 
 
 def _advice(spec: ScheduleSpec, line: Line, day: int, start: int, end: int) -> str | None:
-    """Return the advice if the schedule is active between these seconds of a day; else None."""
+    """Return `lint`'s advice if a window of the day before or after reaches into a closed time; else None.
+
+    The time from `start` to `end`, in seconds after midnight, is meant to be closed on `day`, in days since
+    1970. `line` has the local times at which the schedule is active.
+    """
     start = day * DAY + start
     end = day * DAY + end
     if start >= end:

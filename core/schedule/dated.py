@@ -45,16 +45,25 @@ class Border:
     opening: bool
 
     def state(self, local: int) -> bool:
-        """Return whether `local`, which must be in these days, is active."""
+        """Return whether the schedule is active at `local`, in seconds of the local clock since 1970.
+
+        `local` must be within the few days that this object covers. Each edge flips the `opening` state.
+        """
         return self.opening ^ (bisect_right(self.edges, local) & 1 == 1)
 
     def after(self, local: int) -> int | None:
-        """Return the first edge later than `local`; None if there is none within these days."""
+        """Return the first local second after `local` at which the schedule opens or closes.
+
+        Return None if there is none within the few days that this object covers.
+        """
         index = bisect_right(self.edges, local)
         return self.edges[index] if index < len(self.edges) else None
 
     def before(self, local: int) -> int | None:
-        """Return the last edge not later than `local`; None if there is none within these days."""
+        """Return the last local second up to `local` at which the schedule opens or closes.
+
+        Return None if there is none within the few days that this object covers.
+        """
         index = bisect_right(self.edges, local)
         return self.edges[index - 1] if index else None
 
@@ -69,6 +78,12 @@ class Dated:
     __slots__ = ("_firsts", "_pieces", "_spans", "_starts")
 
     def __init__(self, spans: Sequence[Span]) -> None:
+        """Divide time into pieces, so that a schedule with holidays or overrides can be searched quickly.
+
+        Each of the ascending `spans` is a run of dates with the same weekly windows. Its inner days become
+        one piece. Windows cross midnight, so the days where two spans meet become a piece of their own, a
+        border. That is None until a search needs it.
+        """
         self._spans = tuple(spans)
         self._firsts = tuple(span.first for span in spans)
         self._starts: list[int] = []
@@ -88,14 +103,19 @@ class Dated:
         return hash(self._spans)
 
     def __reduce__(self) -> tuple[object, ...]:
+        """Pickle and copy only the arguments of the constructor, without the cache."""
         return Dated, (self._spans,)
 
     def state(self, local: int) -> bool:
-        """Return whether `local` is active."""
+        """Return whether the schedule is active at `local`, in seconds of the local clock since 1970."""
         return self._piece(bisect_right(self._starts, local) - 1).state(local)
 
     def after(self, local: int) -> int | None:
-        """Return the first edge later than `local`; None if the state never changes again."""
+        """Return the first local second after `local` at which the schedule opens or closes, or None.
+
+        Time is divided into pieces with different rules, such as the weeks between two holidays. The search
+        goes forward piece by piece. The state may also change exactly where a piece starts.
+        """
         index = bisect_right(self._starts, local) - 1
         piece = self._piece(index)
         state = piece.state(local)
@@ -113,7 +133,11 @@ class Dated:
             local = start
 
     def before(self, local: int) -> int | None:
-        """Return the last edge not later than `local`; None if the state never changed before."""
+        """Return the last local second up to `local` at which the schedule opens or closes, or None.
+
+        Time is divided into pieces with different rules, such as the weeks between two holidays. The search
+        goes back piece by piece. The state may also change exactly where a piece starts.
+        """
         index = bisect_right(self._starts, local) - 1
         piece = self._piece(index)
         state = piece.state(local)
@@ -132,17 +156,30 @@ class Dated:
             local = start - 1
 
     def _add(self, day: int, piece: Week | None) -> None:
+        """Append a piece of the timeline that starts on `day`, in days since 1970.
+
+        The piece is a weekly pattern, or None for days around a special date, which are computed at first
+        use.
+        """
         self._starts.append(day * DAY)
         self._pieces.append(piece)
 
     def _cut(self, end: int) -> None:
-        """Split the last border, which ends at the day `end`, because a long one is slow to build."""
+        """Split the last piece of the timeline, which ends at the day `end`, if it is a long border.
+
+        A border (None) is a run of days around special dates. It is computed day by day at its first use, so
+        a long one would be slow.
+        """
         if self._pieces and self._pieces[-1] is None:
             for day in range(self._starts[-1] // DAY + _LONGEST_BORDER, end, _LONGEST_BORDER):
                 self._add(day, None)
 
     def _piece(self, index: int) -> Week | Border:
-        """Return the piece with this index. A border is built at its first use."""
+        """Return the piece of the timeline with this index: a weekly pattern, or a border.
+
+        A border has the days around special dates, such as holidays. It is computed at its first use, and
+        kept.
+        """
         piece = self._pieces[index]
         if piece is None:
             piece = self._pieces[index] = self._border(
@@ -151,12 +188,20 @@ class Dated:
         return piece
 
     def _border(self, first: int, end: int) -> Border:
-        """Return the border of the days from `first` up to `end`. Each day follows the week of its span."""
+        """Compute when the schedule opens and closes from the day `first` up to `end`, in days since 1970.
+
+        This is for days around special dates, where no single weekly pattern applies. The neighbouring days
+        are read too, because their windows may cross midnight.
+        """
         edges = edges_of(self._segments(first - _REACH, end + _REACH))
         inside = tuple(edge for edge in edges if first * DAY < edge < end * DAY)
         return Border(inside, opening=bisect_right(edges, first * DAY) & 1 == 1)
 
     def _segments(self, first: int, end: int) -> Iterator[tuple[int, int]]:
+        """Yield start and end, in local seconds, of each window of the days from `first` up to `end`.
+
+        Days count from 1970. Each has the windows of the weekly pattern that applies on its date.
+        """
         for day in range(first, end):
             week = self._spans[bisect_right(self._firsts, day) - 1].week
             for start, stop in week.days[weekday(day)]:

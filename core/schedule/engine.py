@@ -53,6 +53,7 @@ class Schedule:
     _line: Line = attrs.field(repr=False)
 
     def __attrs_post_init__(self) -> None:
+        """Look up the zone's UTC offsets, and start with empty caches of the last answer."""
         self._offsets = offsets(self.timezone)
         # The last answer: (start, end, state, next transition or None), in seconds and as datetimes. Each
         # tuple is replaced as a whole, so threads may share a schedule.
@@ -60,6 +61,7 @@ class Schedule:
         self._door: tuple[datetime, datetime, bool, datetime | None] = (_EPOCH, _EPOCH, False, None)
 
     def __reduce__(self) -> tuple[object, ...]:
+        """Pickle and copy only the arguments of the constructor, without the caches."""
         return Schedule, (self.timezone, self._line)
 
     def active(self, at: datetime) -> bool:
@@ -97,6 +99,11 @@ class Schedule:
         return self._intervals(first, last, max(start, _FIRST), min(end, _LAST))
 
     def _intervals(self, first: int, last: int, start: datetime, end: datetime) -> Iterator[Interval]:
+        """Yield the active intervals from `start` to `end`, or `first` to `last` in whole Unix seconds.
+
+        An interval that is clipped keeps the exact datetime, with its fraction. This generator is separate so
+        that `intervals` checks its arguments when it is called.
+        """
         for opens, closes in self.intervals_s(first, last):
             yield Interval(
                 require_aware(start) if opens == first else from_seconds(opens),
@@ -104,25 +111,25 @@ class Schedule:
             )
 
     def active_s(self, second: int) -> bool:
-        """Return whether the schedule is active at `second`."""
+        """Return whether the schedule is active at `second`, in Unix time. `_run` caches the last answer."""
         if second.__class__ is not int:
             require("second", second, Real, _SECONDS)
         start, end, state, _ = self._run
         return state if start <= second < end else self._state_at(second)[2]
 
     def next_transition_s(self, second: int) -> int | None:
-        """Return the first second after `second` with another answer, or None."""
+        """Return the first Unix second after `second` at which the schedule opens or closes, or None."""
         if second.__class__ is not int:
             require("second", second, Real, _SECONDS)
         start, end, _, transition = self._run
         return transition if start <= second < end else self._state_at(second)[3]
 
     def prev_transition_s(self, second: int) -> int | None:
-        """Return the second since which the answer has been the same as at `second`, or None."""
+        """Return the last Unix second up to `second` at which the schedule opened or closed, or None."""
         return self._since(second, state=self.active_s(second))
 
     def intervals_s(self, start: int, end: int) -> Iterator[tuple[int, int]]:
-        """Return the active intervals in `[start, end)`, clipped to it, in order."""
+        """Yield the active intervals in `[start, end)` in order, clipped to it. Times are Unix seconds."""
         require("start", start, Real, _SECONDS)
         require("end", end, Real, _SECONDS)
         state = self.active_s(start)
@@ -143,7 +150,10 @@ class Schedule:
         return _instant(transition)
 
     def _enter(self, at: datetime) -> tuple[datetime, datetime, bool, datetime | None]:
-        """Cache and return `(start, end, state, next transition)` around `at`, as datetimes."""
+        """Return `(start, end, active, next transition)` for a range around `at` with a constant answer.
+
+        The result is cached in `_door`, so that further questions about this range only compare datetimes.
+        """
         second = _seconds(at)
         run = self._run
         start, _, state, transition = run if run[0] <= second < run[1] else self._state_at(second)
@@ -157,7 +167,12 @@ class Schedule:
         return self._door
 
     def _state_at(self, second: int) -> tuple[int, int, bool, int | None]:
-        """Cache and return `(start, end, state, next transition)` around `second`, in seconds."""
+        """Return `(start, end, active, next transition)` for a range around `second` with a constant answer.
+
+        Times are Unix seconds. The result is cached in `_run` for further questions about this range. An
+        `edge` is a local time at which the schedule opens or closes, and a `cut` is where the UTC offset may
+        change.
+        """
         cut, _, offset = self._offsets.at(second)
         state = self._line.state(second + offset)
         # The cached range begins at the last edge or cut. Only prev_transition searches further back.
@@ -168,7 +183,12 @@ class Schedule:
         return self._run
 
     def _until(self, second: int, *, state: bool) -> int | None:
-        """Return the first second after `second` whose answer is not `state`, the answer at `second`."""
+        """Return the first Unix second after `second` whose answer is not `state`, the answer at `second`.
+
+        Return None if it never changes. The `line` knows only local times, and an `edge` is one at which the
+        schedule opens or closes. So the search goes through the ranges of constant UTC offset, and reads the
+        local clock again at the end of each, the `cut`. That handles daylight saving time.
+        """
         line = self._line
         while second <= LAST_SECOND:
             _, cut, offset = self._offsets.at(second)
@@ -190,7 +210,13 @@ class Schedule:
         return None
 
     def _since(self, second: int, *, state: bool) -> int | None:
-        """Return the second since which the answer has been `state`: `_until` backwards."""
+        """Return the Unix second since which the answer has been `state`, the answer at `second`.
+
+        Return None if it has never changed. The `line` knows only local times, and an `edge` is one at which
+        the schedule opens or closes. So the search goes back through the ranges of constant UTC offset, each
+        of which starts at a `cut`. It skips ranges that are more than `SLACK`, the largest clock change, from
+        any edge.
+        """
         line = self._line
         while second > FIRST_SECOND:
             cut, _, offset = self._offsets.at(second)
@@ -233,6 +259,7 @@ def compile_schedule(kind: str, spec: object) -> Schedule:
 
 
 def _seconds(at: datetime, name: str = "at") -> int:
+    """Return `at` in whole Unix seconds. Raise TypeError about the argument `name` if it has no time zone."""
     # Unlike instant.seconds, do not convert to UTC first: within a day of the ends of the range, other zones
     # have datetimes that UTC cannot express. They count as the nearest one that it can.
     check_aware(at, name)

@@ -21,7 +21,11 @@ _GAPS: Final = 100
 
 
 def short_gaps(spec: ScheduleSpec, line: Line) -> list[tuple[str, str, str]]:
-    """Return field, value and advice for each field that causes a short gap. `line` is that of `spec`."""
+    """Return field, value and `lint`'s advice for each field that closes the schedule for a few minutes.
+
+    Such a gap, as after `end: "23:59"`, removes and recreates the machines. The search covers the usual week,
+    and the dates of overrides. `line` has the active local times of `spec`.
+    """
     usual = attrs.evolve(spec, holidays=(), overrides=(), valid_from=None, valid_through=None)
     found = [_advice(usual, *gap) for gap in islice(_gaps(line_for(usual), 0, WEEK), _GAPS)]
     if dates := [days_of(text) for override in spec.overrides for text in override.dates]:
@@ -32,7 +36,7 @@ def short_gaps(spec: ScheduleSpec, line: Line) -> list[tuple[str, str, str]]:
 
 
 def gap_effect(seconds: float) -> str:
-    """Return the part of a message that says what a gap of this length causes."""
+    """Return the part of a warning that says what happens if a schedule is inactive for only `seconds`."""
     return (
         f"inactive for only {counted(int(seconds // 60), 'minute')}, "
         "so machines are removed and created again"
@@ -40,7 +44,11 @@ def gap_effect(seconds: float) -> str:
 
 
 def _gaps(line: Line, local: int, end: int) -> Iterator[tuple[int, int]]:
-    """Yield the local start and end of each short gap that begins after `local`, up to `end`."""
+    """Yield the local start and end of each short gap that begins after `local`, up to `end`.
+
+    A short gap is an inactive time of at most `SHORT_GAP` seconds in the schedule `line`. Times are seconds
+    of the local clock. The search ends after `_EDGES` changes of state.
+    """
     edge = line.after(local)
     for _ in range(_EDGES):
         if edge is None or edge > end:
@@ -76,6 +84,9 @@ def _parts(spec: ScheduleSpec, day: int) -> Iterator[tuple[str, str, int, int]]:
     """Yield `(start field, end field, start, end)` for each window of a date, and for its override's limits.
 
     Start and end are local times.
+
+    `lint` uses this to name the field that causes a short gap. `day` counts from 1970. The windows of an
+    override replace the usual ones.
     """
     windows = {
         f"windows[{index}]": segment_of(window)

@@ -21,7 +21,11 @@ def hours(entries: Iterable[str]) -> frozenset[int]:
 
 
 def ranges(entry: str, read: Callable[[str], int] = int) -> list[tuple[int, int]]:
-    """Return `(first, last)` of each comma-separated part of an entry. A single word has `first == last`."""
+    """Return `(first, last)` of each comma-separated part of an entry. A single word has `first == last`.
+
+    An entry is a text of `hoursOfDay` or `daysOfWeek`, such as `9-12,14`. `read` turns a word into its
+    number.
+    """
     found = []
     for part in entry.split(","):
         words = [read(word.strip(BLANKS)) for word in part.split("-")]
@@ -35,7 +39,10 @@ def seconds(clock: str) -> int:
 
 
 def _named(entries: Iterable[str], read: Callable[[str], int], count: int) -> frozenset[int]:
-    """Return all numbers in the ranges of these entries. A range wraps around at `count`."""
+    """Return the weekdays or hours that entries such as `fri-mon` or `22-6` name, as numbers.
+
+    `read` turns a word into its number. A range wraps around at `count`, which is 7 or 24.
+    """
     return frozenset(
         (first + step) % count
         for entry in entries

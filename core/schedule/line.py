@@ -19,17 +19,20 @@ class Line(Protocol):
     """Whether local times are active, and where this changes."""
 
     def state(self, local: int) -> bool:
-        """Return whether `local` is active."""
+        """Return whether the schedule is active at `local`, in seconds of the local clock since 1970."""
 
     def after(self, local: int) -> int | None:
-        """Return the first edge later than `local`; None if there is none up to the end of time."""
+        """Return the first local second after `local` at which the schedule opens or closes, or None."""
 
     def before(self, local: int) -> int | None:
-        """Return the last edge not later than `local`; None if there is none since the beginning of time."""
+        """Return the last local second up to `local` at which the schedule opens or closes, or None."""
 
 
 def edges_of(segments: Iterable[tuple[int, int]]) -> list[int]:
-    """Return the edges of the union of `segments`, ascending: on, off, on, off. Touching ones are joined."""
+    """Merge `(start, end)` ranges, and return their boundaries in ascending order: start, end, start, end.
+
+    Ranges that overlap or touch are joined. So a time is inside if an odd number of boundaries is not later.
+    """
     edges: list[int] = []
     for start, end in sorted(segments):
         if edges and start <= edges[-1]:

@@ -102,7 +102,10 @@ def _timezone(spec: ScheduleSpec) -> Iterator[Advice]:
 
 
 def _hours(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
-    """Yield advice about ranges in `hoursOfDay` that include their last hour, or wrap past midnight."""
+    """Yield advice about ranges in `hoursOfDay` that include their last hour, or wrap past midnight.
+
+    `checked` is the decoded spec. `spec` is the manifest's mapping, whose text the advice quotes.
+    """
     if checked.windows is not None:
         return
     if isinstance(checked, TimeBasedSpec):
@@ -236,6 +239,7 @@ def _folds(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[A
 
 
 def _base_field(checked: ScheduleSpec) -> str:
+    """Return the name of the field that has the schedule's usual hours, for advice about all of them."""
     if checked.windows is not None:
         return "windows"
     return "hoursOfDay" if isinstance(checked, TimeBasedSpec) else "sessions"

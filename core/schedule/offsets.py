@@ -29,13 +29,16 @@ class Offsets:
     """The ranges of constant offset of one zone."""
 
     def __init__(self, zone: ZoneInfo) -> None:
+        """Start an empty cache of the zone's changes of UTC offset, which `at` fills year by year."""
         self._zone = zone
         self._blocks: dict[int, tuple[list[int], list[int]]] = {}
 
     def at(self, second: int) -> tuple[int, int, int]:
-        """Return the range around a UTC second: `(start, end, offset)`, half-open, offset in seconds east.
+        """Return `(start, end, offset)` for a range around a Unix second in which the UTC offset is constant.
 
-        A range ends at the end of its block at the latest, so two adjacent ranges may have the same offset.
+        The range is half-open, and the offset is in seconds east. Ranges are computed and cached in blocks of
+        about a year. A range ends with its block at the latest, so two adjacent ranges may have the same
+        offset.
         """
         number = second // _BLOCK
         block = self._blocks.get(number)
@@ -46,9 +49,11 @@ class Offsets:
         return starts[index], starts[index + 1], offsets[index]
 
     def _read(self, start: int) -> tuple[list[int], list[int]]:
-        """Return the start times and the offsets of the ranges in the block that begins at `start`.
+        """Find the zone's clock changes in the block of about a year that begins at the Unix second `start`.
 
-        The list of start times has one more entry: the end of the block.
+        `zoneinfo` does not list them, so this samples the offset every few days, and bisects each difference.
+        Return the start times and the offsets of the ranges of constant offset. The list of start times has
+        one more entry: the end of the block.
         """
         offset = self._offset(start)
         starts = [start]
@@ -73,6 +78,7 @@ class Offsets:
         return after
 
     def _offset(self, second: int) -> int:
+        """Return the zone's UTC offset at a Unix second, in seconds east of Greenwich."""
         readable = min(max(second, _FIRST_READABLE), _LAST_READABLE)
         local = datetime.fromtimestamp(readable, self._zone)
         difference = local.utcoffset()

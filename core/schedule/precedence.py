@@ -22,7 +22,12 @@ _ENDLESS = -BEGINNING
 
 
 def line_for(spec: ScheduleSpec) -> Line:
-    """Return the local times at which `spec` is active."""
+    """Compile a schedule's spec into the local times at which it is active, without regard to its zone.
+
+    For each date, the first of these decides: `enabled: false`, `validFrom` and `validThrough`, an override's
+    windows, holidays, the usual hours. An override's `open` and `close`, and early closes, then clip the
+    windows. Consecutive dates with the same rule form a span that follows one weekly pattern.
+    """
     if isinstance(spec, TimeBasedSpec) and not spec.enabled:
         return NEVER
     valid = Days(
@@ -40,12 +45,14 @@ def line_for(spec: ScheduleSpec) -> Line:
     # Specs repeat the same half day on dozens of dates, so build one week for each rule, not for each date.
     @functools.cache
     def week(overridden: int | None, closed: int | None) -> Week:
+        """Return the weekly pattern under the override with this index, and an early close in seconds."""
         override = None if overridden is None else spec.overrides[overridden]
         if override is not None and override.windows is not None:
             return _week((tuple(map(segment_of, override.windows)),) * 7, override, None)
         return _week(usual, override, closed)
 
     def week_on(day: int) -> Week:
+        """Return the weekly pattern that applies on `day`, in days since 1970; NEVER on a closed date."""
         if not valid.first <= day <= valid.last:
             return NEVER
         position = _containing(override_days, day)
@@ -61,7 +68,10 @@ def line_for(spec: ScheduleSpec) -> Line:
 
 
 def _usual_days(spec: ScheduleSpec) -> SevenDays:
-    """Return the segments of each weekday, Monday first, on dates without special rules."""
+    """Return the windows of each weekday, Monday first, on dates without a holiday or an override.
+
+    Each window is `(start, end)` in seconds after midnight.
+    """
     placed: list[tuple[frozenset[int], Segments]]
     if spec.windows is not None:
         placed = [(grammar.days(window.days), (segment_of(window),)) for window in spec.windows]
@@ -99,7 +109,10 @@ def _early_closes(spec: ScheduleSpec) -> dict[int, int]:
 
 
 def _week(days: SevenDays, override: DateOverride | None, closed: int | None) -> Week:
-    """Return the week of `days`, clipped by an override and by an early close (seconds after midnight)."""
+    """Return the weekly pattern of the windows in `days`, clipped for a special date.
+
+    The limits are the override's `open` and `close`, and `closed`, an early close in seconds after midnight.
+    """
     opens = -DAY if override is None or override.open is None else grammar.seconds(override.open)
     closes = 2 * DAY if override is None or override.close is None else grammar.seconds(override.close)
     if closed is not None:
@@ -108,6 +121,7 @@ def _week(days: SevenDays, override: DateOverride | None, closed: int | None) ->
 
 
 def _clipped(segments: Segments, opens: int, closes: int) -> Segments:
+    """Return a day's windows cut to the time from `opens` to `closes`, and merged. All are in seconds."""
     edges = edges_of(
         (max(start, opens), min(end, closes))
         for start, end in segments
@@ -117,7 +131,10 @@ def _clipped(segments: Segments, opens: int, closes: int) -> Segments:
 
 
 def _changes(special: Iterable[Days]) -> list[int]:
-    """Return the dates at which another rule may begin, ascending, from BEGINNING."""
+    """Return the days on which a schedule's rule may change, ascending, from BEGINNING.
+
+    These are the first day of each `special` range, such as a holiday, and the day after its last.
+    """
     found = {BEGINNING}
     for days in special:
         found |= {days.first, days.last + 1}
@@ -125,7 +142,10 @@ def _changes(special: Iterable[Days]) -> list[int]:
 
 
 def _spans(changes: Iterable[int], week_on: Callable[[int], Week]) -> list[Span]:
-    """Return a Span for each date in `changes` on which a different week begins to apply."""
+    """Group the dates into runs that follow the same weekly pattern, and return a Span for each run.
+
+    `changes` has the days on which the pattern may change. `week_on` returns the pattern of a day.
+    """
     spans: list[Span] = []
     for first in changes:
         week = week_on(first)

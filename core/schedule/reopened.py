@@ -10,7 +10,10 @@ _NAMED: Final = 5
 
 
 def reopened_holidays(spec: ScheduleSpec, within: Days) -> Iterator[tuple[str, str, str]]:
-    """Yield field, value and advice for each holiday that an override reopens on a day in `within`."""
+    """Yield field, value and advice for each holiday that an override reopens on a day in `within`.
+
+    An override with windows takes precedence over a holiday, so `lint` warns that the holiday has no effect.
+    """
     opened = sorted(days_of(text) for entry in spec.overrides if entry.windows for text in entry.dates)
     for index, text in enumerate(spec.holidays):
         holiday = _common(days_of(text), within)
@@ -31,4 +34,5 @@ def _common(one: Days, other: Days) -> Days:
 
 
 def _shown(days: Days) -> str:
+    """Return days as a manifest writes them: one date, or `first/last`."""
     return "/".join(dict.fromkeys(map(format_day, (days.first, days.last))))

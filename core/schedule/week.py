@@ -31,11 +31,14 @@ class Week:
     wraps: bool
 
     def state(self, local: int) -> bool:
-        """Return whether `local` is active."""
+        """Return whether this weekly schedule is active at `local`, in seconds of the local clock since 1970.
+
+        The week begins in the state `wraps`, and each of its `edges` flips the state.
+        """
         return self.wraps ^ (bisect_right(self.edges, (local + _MONDAY) % WEEK) & 1 == 1)
 
     def after(self, local: int) -> int | None:
-        """Return the first edge later than `local`, None without edges."""
+        """Return the first local second after `local` at which the schedule opens or closes, or None."""
         edges = self.edges
         if not edges:
             return None
@@ -44,7 +47,7 @@ class Week:
         return local - second + (edges[index] if index < len(edges) else edges[0] + WEEK)
 
     def before(self, local: int) -> int | None:
-        """Return the last edge not later than `local`, None without edges."""
+        """Return the last local second up to `local` at which the schedule opens or closes, or None."""
         edges = self.edges
         if not edges:
             return None
@@ -54,7 +57,11 @@ class Week:
 
 
 def week_of(days: SevenDays) -> Week:
-    """Return the week in which every date has the segments of its weekday."""
+    """Return the weekly schedule for the windows of each weekday, Monday first.
+
+    A window is `(start, end)` in seconds after its day's midnight. The result has the seconds of the week at
+    which the schedule opens or closes.
+    """
     placed = [
         (weekday * DAY + start, weekday * DAY + end)
         for weekday, segments in enumerate(days)
