@@ -220,12 +220,12 @@ class LabelNode:
 
     @property
     def labels(self) -> Mapping[str, str | None]:
-        """The label; None removes it."""
+        """The patch of the Node's label by which the agent's DaemonSet selects it; None removes it."""
         return {AGENT_LABEL: AGENT_LABEL_VALUE if self.agent else None}
 
     @property
     def annotations(self) -> Mapping[str, str | None]:
-        """The annotation; None removes it."""
+        """The patch of the Node's annotation with the agent's configuration; None removes it."""
         return {AGENT_CONFIG: self.config}
 
 
@@ -406,5 +406,8 @@ class Decision:
 
 
 def differing(found: Mapping[str, str], wanted: Mapping[str, str | None]) -> Mapping[str, str | None]:
-    """Return the entries of `wanted` that differ from `found`. The value None removes a key."""
+    """Return the entries of `wanted` that differ from `found`. The value None removes a key.
+
+    The result is a minimal patch of labels or annotations. If it is empty, no request is needed.
+    """
     return {key: value for key, value in wanted.items() if found.get(key) != value}

@@ -94,22 +94,34 @@ class ReconcileContext(ABC):
 
     @property
     def is_recorded(self) -> bool:
-        """Whether status records the present loan."""
+        """Whether status records the present loan.
+
+        Only then do the times in the stored status say anything about this loan.
+        """
         return is_lent(self.status)
 
     @property
     def hold_on_host(self) -> str | None:
-        """The copy of a hold in the Node's annotation, kept for the next machine; None without one."""
+        """The copy of a hold in the Node's annotation, kept for the next machine; None without one.
+
+        Only a plain Node outlasts its ScheduledMachine, so this default is None.
+        """
         return None
 
     @property
     def may_record_node(self) -> bool:
-        """Whether `status.nodeRef` may name the Node now. After that, no request on it counts as stale."""
+        """Whether `status.nodeRef` may name the Node now. After that, no request on it counts as stale.
+
+        A subclass returns False while the Node has a reclaim request that was meant for an earlier Machine.
+        """
         return True
 
     @property
     def goal(self) -> Goal:
-        """Why the machine is wanted or not: the strongest goal that applies."""
+        """Why the machine is wanted or not: the strongest goal that applies.
+
+        The goal and the state of the machine's objects together determine `status.phase`.
+        """
         intent = self.machine.intent
         if intent.kill_switch:
             return Goal.KILLED

@@ -82,7 +82,11 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
 
 
 def node_to_stop(context: ReconcileContext) -> NodeView | None:
-    """Return the Node whose pods must be stopped at once, or None. It uses the same target as `decide`."""
+    """Return the Node whose pods must be stopped at once, or None. It uses the same target as `decide`.
+
+    The controller calls this apart from `decide`, so that an owner gets the host back even while the removal
+    waits for something else.
+    """
     return None if is_let_go(context.machine) else way_of(context.machine).node_to_stop(context)
 
 
@@ -101,7 +105,11 @@ def _take_ownership(context: ReconcileContext) -> Decision | None:
 
 
 def _restore_hold(context: ReconcileContext) -> Decision | None:
-    """Return a decision that restores a hold to status from its copy in an annotation; None if not needed."""
+    """Return a decision that restores a hold to status from its copy in an annotation; None if not needed.
+
+    A restore from a backup and `clusterctl move` drop status. Without the hold, a reclaimed host would join
+    again.
+    """
     hold = restored_hold(context)
     if hold is None or _copy_must_wait(context):
         return None
@@ -123,7 +131,10 @@ _BEFORE_THE_PLAN: Final = (_let_go, _take_ownership, _restore_hold, _remove_rele
 
 
 def _with_named_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
-    """Extend a plan by the deletion of the pods whose memory the owner needs, even during a drain."""
+    """Extend a plan by the deletion of the pods whose memory the owner needs, even during a drain.
+
+    The node agent names these pods in its heartbeat.
+    """
     deletions = memory_deletions(context)
     return attrs.evolve(plan, groups=(*plan.groups, best_effort(*deletions))) if deletions else plan
 
@@ -214,7 +225,11 @@ def _removal(shutdown: Shutdown | None) -> Shutdown | None:
 
 
 def _earliest(context: ReconcileContext, plan: Plan, more: tuple[datetime | None, ...]) -> datetime | None:
-    """Return the next instant at which time alone could change the decision; None for never."""
+    """Return the next instant at which time alone could change the decision; None for never.
+
+    The machine is requeued then. The candidates are the plan's requeue times, the caller's times in `more`,
+    and the ends of waits that apply to every plan, such as a hold or an override.
+    """
     overdue = verdicts.overdue_at(context.verdict)
     steady = verdicts.steady_at(context.spot, context.policy.unsteady_window)
     hold = hold_until(context.machine) if context.status.reclaim is not None else None

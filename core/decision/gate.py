@@ -32,11 +32,19 @@ def obstacle_to_loan(context: ReconcileContext) -> Obstacle | None:
 
 
 def _paused(context: ReconcileContext) -> Obstacle | None:
+    """Return an obstacle to a new loan if the machine is paused.
+
+    An orphaned Node is left alone then, too (`hands_off`).
+    """
     by = context.paused_by
     return Obstacle(reasons.PAUSED, messages.paused(by), hands_off=True) if by is not None else None
 
 
 def _invalid(context: ReconcileContext) -> Obstacle | None:
+    """Return an obstacle to a new loan if the spec is invalid.
+
+    An orphaned Node is left alone then, too (`hands_off`).
+    """
     problems = context.machine.problems
     if context.machine.spec is not None and not problems:
         return None

@@ -72,5 +72,8 @@ def all_of(each: "Sequence[Known[T]]") -> "Known[tuple[T, ...]]":
 
 
 def gone(known: object) -> bool:
-    """Whether a live read has shown that the object does not exist."""
+    """Whether a live read has shown that the object does not exist.
+
+    A cache may lag, so a step that cannot be undone needs this proof, and not just `Absent`.
+    """
     return isinstance(known, Absent) and known.live

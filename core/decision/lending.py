@@ -24,7 +24,10 @@ def is_lent(status: ScheduledMachineStatus) -> bool:
 
 
 def lost_access(status: ScheduledMachineStatus) -> Condition | None:
-    """Return the condition which says that the Node of a lent host is out of the controller's reach."""
+    """Return the condition which says that the Node of a lent host is out of reach; else None.
+
+    The controller cannot give such a host back: it lacks the connection, or may no longer touch the Node.
+    """
     if not is_lent(status):
         return None
     ready = condition(status.conditions, reasons.READY)
@@ -34,13 +37,16 @@ def lost_access(status: ScheduledMachineStatus) -> Condition | None:
 
 
 def unreachable(conditions: tuple[Condition, ...]) -> Condition | None:
-    """Return the condition ChildClusterReachable if it exists and is not True; else None."""
+    """Return the condition ChildClusterReachable if it exists and is not True; else None.
+
+    Such a condition explains why the controller cannot read the cluster of the machine's Node.
+    """
     reachable = condition(conditions, reasons.CHILD_CLUSTER_REACHABLE)
     return reachable if reachable is not None and reachable.status != "True" else None
 
 
 def decided_by_override(status: ScheduledMachineStatus) -> bool:
-    """Whether an override decided when status was last written."""
+    """Whether the override annotation, and not the schedule, decided the target in the stored status."""
     return status.decided_by == Decider.OVERRIDE.value
 
 

@@ -25,18 +25,22 @@ DISABLED: Final = "disabled: spec.enabled is false"
 
 
 def paused(by: str) -> str:
+    """Say that the machine is paused. `by` names the annotation or field that pauses it."""
     return f"paused by {by}"
 
 
 def step_failed(step: str, why: str) -> str:
+    """Report a failed action. `step` is the action in words, such as `create infrastructure`."""
     return f"could not {step}: {why}"
 
 
 def host_in_use(host: str, other: str, kind: str = "ScheduledMachine") -> str:
+    """Say that a machine cannot join yet, because the object named `other` uses the same host."""
     return f"waiting for host {host}: {kind} {other} still has it"
 
 
 def host_reclaimed(host: str, other: str) -> str:
+    """Say that a machine cannot join, because `other` has the same host, and a reclaim keeps it out."""
     return (
         f"waiting for host {host}: its owner has reclaimed it from ScheduledMachine {other}; "
         "release that machine first"
@@ -56,17 +60,21 @@ def node_not_ready(node: str) -> str:
 
 
 def stuck(command: str) -> str:
+    """Return the advice to append if a deletion is overdue. `command` removes the finalizers by hand."""
     return f". If this does not end, check the host. To delete this ScheduledMachine anyway: {command}"
 
 
 def remove_finalizers(resource: str, namespace: str, name: str) -> str:
+    """Return the command with which a user removes all finalizers of an object whose deletion hangs."""
     patch = '{"metadata":{"finalizers":null}}'
     return f"kubectl patch {resource} -n {namespace} {name} --type merge -p '{patch}'"
 
 
 def answer_expired(provider: str | None, end: datetime) -> str:
+    """Say that no loan begins, because the provider's active answer is past its announced `end`."""
     return f"not lending the host: the last answer of {provider} ended at {format_instant(end)}"
 
 
 def no_access(why: str) -> str:
+    """Say that no loan begins, because the controller cannot reach the cluster of the Node."""
     return f"not joining without access to the child cluster, which reclaims and taints need: {why}"

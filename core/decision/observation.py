@@ -114,7 +114,7 @@ class ProviderView:
 
     @property
     def stale(self) -> bool:
-        """Whether the status is about an older spec."""
+        """Whether the provider's status is about an older spec, so that its answer does not count."""
         observed = (self.status or {}).get("observedGeneration")
         return isinstance(observed, int | float) and observed < self.generation
 
@@ -252,7 +252,11 @@ class Nodes(Protocol):
         """Return the Node of this name."""
 
     def matching(self, *tokens: str) -> list[NodeView]:
-        """Return the Nodes with one of these provider ids, or that name one of these machines."""
+        """Return the Nodes that have one of these lookup keys.
+
+        A token is a provider id, or a machine's `namespace/name` or `/name`, as a Node's labels or
+        annotations name it.
+        """
 
 
 @attrs.frozen(kw_only=True)
@@ -304,7 +308,7 @@ class PodView:
 
     @property
     def key(self) -> str:
-        """`namespace/name`."""
+        """The pod's `namespace/name`, as messages and status show it."""
         return f"{self.namespace}/{self.name}"
 
     @property
@@ -406,7 +410,7 @@ class Failure:
 
     @property
     def of_agent(self) -> bool:
-        """Whether only the node agent is affected, and not the machine."""
+        """Whether the failed step only sets up the node agent. Such a failure does not change the phase."""
         return self.kind is StepKind.AGENT
 
 
@@ -525,17 +529,27 @@ def machine_named_by(node: NodeView) -> str:
 
 
 def names_of(machine: Metadata) -> tuple[str, str]:
-    """Return the two values that `machine_named_by` can have for this machine's Node."""
+    """Return the two forms in which a Node can name this machine: `namespace/name` and `/name`.
+
+    k0smotron's label has no namespace. Compare these values with the result of `machine_named_by`.
+    """
     return f"{machine.namespace}/{machine.name}", f"/{machine.name}"
 
 
 def tokens_of(node: NodeView) -> list[str]:
-    """Return the keys, other than its name, that index a Node: its provider id, and the machine it names."""
+    """Return the keys, other than its name, that index a Node: its provider id, and the machine it names.
+
+    The controller uses them to find a machine's Node, and to requeue the machine when that Node changes.
+    """
     return [token for token in (node.provider_id, machine_named_by(node)) if token]
 
 
 def last_node_name(machine: MachineView) -> str:
-    """Return the name of the Node that may be left over, else of the Node with the reclaim request."""
+    """Return the name of the Node that may be left over, else of the Node with the reclaim request.
+
+    Both come from status; the result is empty without either. The controller looks this Node up when the CAPI
+    Machine is gone, to clean it up.
+    """
     last = machine.status.last_node
     reclaim = machine.status.reclaim
     if last is not None:

@@ -33,7 +33,10 @@ _OF: Final = attrgetter(*_PARTS)
 
 
 def require_observation(obs: Observation) -> None:
-    """Raise TypeError unless the argument is an Observation with parts of the right types."""
+    """Raise TypeError unless the argument is an Observation with parts of the right types.
+
+    `decide` would otherwise take a part of the wrong type for an absent object.
+    """
     require("observation", obs, Observation, "an Observation")
     require("observation.machine", obs.machine, MachineView, "a MachineView, such as the `view` of a Machine")
     require(

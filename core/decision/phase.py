@@ -83,5 +83,7 @@ def may_follow(before: Phase | None, after: Phase) -> bool:
     """Whether one phase may follow another.
 
     Goal and state can both change between two reconciles. Only a reclaim cannot end without its hold.
+
+    The simulation checks each change of phase with this.
     """
     return before is not Phase.EMERGENCY_REMOVE or after not in (Phase.PENDING, Phase.ACTIVE, Phase.INACTIVE)

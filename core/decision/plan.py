@@ -119,20 +119,24 @@ class Plan:
 
 
 def ask(*parts: Part) -> Plan:
-    """Return a plan that only asks for live reads of these parts."""
+    """Return a plan that does nothing but request live reads of these parts of the observation.
+
+    The controller reads them from the API server, and decides again. Use it where a stale cache could cause
+    harm.
+    """
     return Plan(state=None, reason="", message="", confirm=parts)
 
 
 def required(*actions: Action) -> Group:
-    """Return a group that must succeed before the next one starts."""
+    """Return a group of actions that must succeed before the next group of the plan starts."""
     return Group(actions=actions)
 
 
 def best_effort(*actions: Action) -> Group:
-    """Return a group whose failure does not stop the next one."""
+    """Return a group of actions whose failure does not stop the next group of the plan."""
     return Group(actions=actions, required=False)
 
 
 def groups_of(*groups: Group | None) -> tuple[Group, ...]:
-    """Return the groups that have actions."""
+    """Return the groups that have actions, for `Plan.groups`. None and empty groups are dropped."""
     return tuple(group for group in groups if group is not None and group.actions)

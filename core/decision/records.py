@@ -13,7 +13,10 @@ from fivespot.core.protocol.request import Request
 
 
 def node_reference(context: ReconcileContext, node: NodeView | None) -> NodeReference | None:
-    """Return the new `status.nodeRef`."""
+    """Return the new `status.nodeRef`: a reference to `node`.
+
+    The stored one stays if there is no Node, or if the Node has a stale reclaim request to clear first.
+    """
     stored = context.status.node_ref
     if node is None or not context.may_record_node:
         return stored
@@ -24,7 +27,10 @@ def node_reference(context: ReconcileContext, node: NodeView | None) -> NodeRefe
 
 
 def last_node(context: ReconcileContext, node: NodeView | None) -> LastNode | None:
-    """Return the new `status.lastNode`: the given Node, else the stored one."""
+    """Return the new `status.lastNode`: the given Node, else the stored one.
+
+    That field outlasts the loan, so that the controller recognises a Node that is left behind.
+    """
     stored = context.status.last_node
     if node is None:
         return stored
@@ -35,7 +41,11 @@ def last_node(context: ReconcileContext, node: NodeView | None) -> LastNode | No
 
 
 def reclaim_record(context: ReconcileContext) -> Reclaim | None:
-    """Return the new `status.reclaim`; only its history if the hold was released."""
+    """Return the new `status.reclaim`, with a stored hold brought up to date.
+
+    Of a released hold, only the history remains. A hold that lasts records what may end it: the provider's
+    next window, the owner's absence, or the end of a keep.
+    """
     record = context.status.reclaim
     if record is None or not reclaims.held(record):
         return record
@@ -53,7 +63,7 @@ def new_reclaim(context: ReconcileContext, request: Request, node: NodeView) -> 
 
 
 def reclaim_events(context: ReconcileContext, record: Reclaim) -> tuple[Event, ...]:
-    """Return the Events of a reclaim that begins."""
+    """Return the Event for a reclaim that begins, and a second one if the host is reclaimed too often."""
     window = context.policy.rapid_reclaim_window
     begun = Event(reasons.EMERGENCY_RECLAIM, reclaim_in_progress(record.reason))
     if not reclaims.is_rapid(record, window):

@@ -19,7 +19,11 @@ from fivespot.core.names import FINALIZER
 
 
 def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple[Event, ...]]:
-    """Return the new `status.reclaim` and its Events: a reclaim becomes a hold, which may be released."""
+    """Return the new `status.reclaim` and its Events: a reclaim becomes a hold, which may be released.
+
+    Call it once the host is back with its owner. The end of an existing hold follows the present
+    `rejoinAfter`.
+    """
     record = reclaim_record(context)
     if record is None:
         return None, ()
@@ -44,7 +48,10 @@ def _held(context: ReconcileContext, record: Reclaim) -> str:
 
 
 def why_not_lent(context: ReconcileContext) -> tuple[str, str]:
-    """Return reason and message of a machine that is neither wanted nor deleted."""
+    """Return reason and message of a machine that is neither wanted nor deleted.
+
+    They go into the condition Ready. The message also names the owner's keep, if there is one.
+    """
     need = context.facts.need
     if context.target.decider is Decider.OWNER:
         return need.reason, context.target.why

@@ -26,7 +26,11 @@ from fivespot.core.names import PAUSED
 
 
 def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
-    """Return the context of an observation."""
+    """Return the context of a reconcile for a machine that is lent through Cluster API.
+
+    It has what each later step needs: which objects and which Node are ours, whether a reclaim request
+    counts, and whether the machine is wanted. An object that has our name, but is not ours, counts as absent.
+    """
     obs = targets.with_kill_switch_of_host(obs, now)
     machine = obs.machine
     meta = machine.metadata

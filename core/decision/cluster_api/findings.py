@@ -51,6 +51,7 @@ def _reference(
 
 
 def _provider_id(plan: Plan, capi: CapiMachineView | None, stored: str | None) -> str | None:
+    """Return the new `status.providerID`: the Machine's, none after a removal, or else the stored one."""
     if plan.clear:
         return None
     return (capi.provider_id or None) if capi else stored
@@ -90,6 +91,10 @@ def _host_shared(context: CapiContext) -> str:
 
 
 def _has_orphaned_node(context: CapiContext) -> bool:
+    """Whether a Node of this machine is still in the cluster without a Machine, so the host is not back.
+
+    A Node that cannot be read counts if status already records it, and a deadline for its return.
+    """
     if isinstance(context.obs.last_node, Absent):
         return False
     settled = settle(context)

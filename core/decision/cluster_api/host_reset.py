@@ -25,6 +25,9 @@ def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
 
     The condition appears when a Machine is deleted while its Node is unreachable, and stays until a Node of
     this machine is Ready.
+
+    The reset uninstalls the host's kubelet. A provider tries that once, and reports no error if the host is
+    off.
     """
     node = context.joined
     capi = value_of(context.capi)

@@ -31,7 +31,10 @@ def kind_of_user(user: DependentView) -> str:
 
 
 def displaced_by(context: CapiContext) -> str:
-    """Return the name of another object that has installed the host of our RemoteMachine; else empty."""
+    """Return the name of another object that has installed the host of our RemoteMachine; else empty.
+
+    We must not reset that host: it would stop the other object's kubelet.
+    """
     ours = value_of(context.infrastructure)
     if ours is None or ours.kind != K0SMOTRON_KIND or ours.done:
         return ""
@@ -43,7 +46,11 @@ def displaced_by(context: CapiContext) -> str:
 
 
 def with_host_spared(context: CapiContext, plan: Plan) -> Plan:
-    """Extend a plan, so that none of its actions resets a host that another object has installed."""
+    """Extend a plan, so that none of its actions resets a host that another object has installed.
+
+    k0smotron uninstalls the kubelet at each deletion of a RemoteMachine. So the plan first removes the
+    address from ours.
+    """
     ours = value_of(context.infrastructure)
     user = displaced_by(context)
     if ours is None or not user or not ours.host or (context.paused_by is not None and not plan.groups):

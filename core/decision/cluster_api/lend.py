@@ -40,6 +40,8 @@ def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that it removes `hours-left` and `stays-*` from an uncordoned Node that will leave.
 
     This applies if the Node's Machine is gone, or if its deletion is paused.
+
+    These labels promise pods a time on the Node that no longer holds.
     """
     node = value_of(context.obs.last_node)
     orphaned = isinstance(context.capi, Absent)
@@ -94,5 +96,9 @@ def node_to_stop(context: CapiContext) -> NodeView | None:
 
 
 def needs_proof(context: CapiContext) -> bool:
-    """Whether `node_to_stop` depends on a live read of the Machine."""
+    """Whether `node_to_stop` depends on a live read of the Machine.
+
+    It does if the owner waits for a host whose Node has no Machine in our cache. The caller reads the Machine
+    first, so that it never stops the pods of a Machine that a user has created under the same name.
+    """
     return not context.name_is_free and orphaned_node.wanted_back(context) is not None

@@ -38,7 +38,11 @@ def removal_annotations(context: CapiContext, capi: CapiMachineView) -> dict[str
 
 
 def machine_actions(context: CapiContext, capi: CapiMachineView) -> tuple[Action, ...]:
-    """Return the actions that update the labels and annotations of a wanted CAPI Machine."""
+    """Return the actions that update the labels and annotations of a wanted CAPI Machine.
+
+    They apply `spec.machineTemplate`, remove the annotations of a cancelled removal, and make Cluster API
+    notice the end of a pause. Nothing is changed during a pause.
+    """
     if context.paused_by is not None:
         return ()
     actions: list[Action] = list(unpause(context, capi))
@@ -57,6 +61,10 @@ def machine_actions(context: CapiContext, capi: CapiMachineView) -> tuple[Action
 
 
 def _changed(wanted: Mapping[str, str], present: Mapping[str, str], recorded: str) -> dict[str, str | None]:
-    """Return the values to set, and None for each recorded key that is no longer wanted."""
+    """Return the patch that brings a Machine's labels or annotations in line with its template.
+
+    `recorded` has the keys that we set earlier, separated by commas. Only those are removed, by None, if they
+    are no longer wanted. The keys of others stay.
+    """
     unwanted = {key: None for key in recorded.split(",") if key in present and key not in wanted}
     return {**differing(present, wanted), **unwanted}

@@ -49,12 +49,15 @@ def spec_digest(spec: ScheduledMachineSpec, origin: str) -> str:
     """Return one digest of all user input to the bootstrap object, infrastructure object and Machine.
 
     `origin` is the result of `made_of`.
+
+    When the digest changes, the spec needs a new dry run.
     """
     template = spec.machine_template or EmbeddedMetadata()
     return sys.intern(_digest([origin, template.labels, template.annotations]))
 
 
 def _content(embedded: EmbeddedTemplate) -> list[Any]:
+    """Return all that the user has written in a bootstrap or infrastructure template, for its digest."""
     meta = embedded.metadata
     return [embedded.api_version, embedded.kind, meta.labels, meta.annotations, unpacked(embedded.spec)]
 
@@ -63,12 +66,16 @@ _canonical_json: Final = json.JSONEncoder(sort_keys=True, separators=(",", ":"),
 
 
 def _digest(value: Any) -> str:
+    """Return a short hash of a JSON value, whatever the order of its keys, to detect edits of the spec."""
     text = _canonical_json(value)
     return hashlib.blake2b(text.encode("utf-8", "backslashreplace"), digest_size=6).hexdigest()
 
 
 def host_of(spec: ScheduledMachineSpec) -> str:
-    """Return the host that a spec names: an address, or a Node and the Secret of its cluster."""
+    """Return the host that a spec names: an address, or a Node and the Secret of its cluster.
+
+    Two machines with the same result have the same host, and must not be lent together.
+    """
     if spec.node is not None:
         secret = spec.kubeconfig_secret_ref
         return f"node:{spec.node.name}" + (f":{secret.name}:{secret.key}" if secret is not None else "")
@@ -101,12 +108,18 @@ def drift(wanted: str, annotations: Mapping[str, str]) -> tuple[str, ...]:
 
 @functools.lru_cache(maxsize=256)
 def _drift(wanted: str, origin: str) -> tuple[str, ...]:
+    """Return the fields whose digests differ between two lists of `field=digest`.
+
+    `wanted` is that of the present spec, and `origin` that from which an object was created. A field that
+    `origin` lacks counts as unchanged.
+    """
     before = _digests(origin)
     now = _digests(wanted)
     return tuple(name for name, digest in now.items() if before.get(name, digest) != digest)
 
 
 def _digests(text: str) -> dict[str, str]:
+    """Parse a list of `field=digest`, separated by spaces, as in the annotation `created-from`."""
     entries = (entry.partition("=") for entry in text.split())
     return {name: digest for name, _, digest in entries}
 
@@ -128,7 +141,11 @@ def creations(
 
 
 def _only(origin: str, field: str) -> str:
-    """Return the digests for a bootstrap or infrastructure object: its own field and the Cluster's name."""
+    """Return the digests for a bootstrap or infrastructure object: its own field and the Cluster's name.
+
+    `origin` has the digests of all spec fields, as `field=digest`. With only these two, an edit of another
+    field does not make the object outdated.
+    """
     return " ".join(
         f"{name}={digest}" for name, digest in _digests(origin).items() if name in (_CLUSTER, field)
     )
@@ -143,6 +160,11 @@ def _metadata(
     *,
     controller: bool,
 ) -> dict[str, Any]:
+    """Return the metadata of an object that is created for a machine, with the marks that make it ours.
+
+    `origin` has the digests of the spec fields that it is made from, which later reveal an edit. `controller`
+    says whether the ScheduledMachine is its controller, or only an owner.
+    """
     return {
         "name": machine.name,
         "namespace": machine.namespace,
@@ -167,7 +189,10 @@ def owner_reference(machine: Metadata, *, controller: bool) -> dict[str, Any]:
 def _dependent(
     machine: Metadata, spec: ScheduledMachineSpec, embedded: EmbeddedTemplate, origin: str
 ) -> dict[str, Any]:
-    """Return the manifest of a bootstrap or infrastructure object."""
+    """Return the manifest of a bootstrap or infrastructure object.
+
+    `embedded` is its template in the spec. `origin` has the digests of the spec fields that it is made from.
+    """
     meta = embedded.metadata
     return {
         "apiVersion": embedded.api_version,
@@ -178,12 +203,18 @@ def _dependent(
 
 
 def template_keys(template: EmbeddedMetadata) -> str:
-    """Return the keys of a template as the CAPI Machine records them: labels, a semicolon, annotations."""
+    """Return the keys of a template as the CAPI Machine records them: labels, a semicolon, annotations.
+
+    The record lets us remove a key from the Machine once it is removed from `spec.machineTemplate`.
+    """
     return ";".join(",".join(sorted(keys)) for keys in (template.labels, template.annotations))
 
 
 def _machine(machine: Metadata, spec: ScheduledMachineSpec, capi_version: str, origin: str) -> dict[str, Any]:
-    """Return the manifest of the CAPI Machine."""
+    """Return the manifest of the CAPI Machine.
+
+    `origin` has the digests of the spec fields that it is made from, which later reveal an edit.
+    """
     template = spec.machine_template
     labels = template.labels if template else {}
     annotations = {**template.annotations, names.TEMPLATE_KEYS: template_keys(template)} if template else {}

@@ -23,6 +23,9 @@ def tokens_for(machine: MachineView, capi: CapiMachineView | None, former_provid
     """Return the keys by which to look up the past, present and future Nodes of a machine.
 
     These are Node names, provider ids, and the machine's own name in the forms of `names_of`.
+
+    A change of a Node with one of these keys requeues the machine. `former_provider_id` is that of its last
+    CAPI Machine.
     """
     status = machine.status
     recorded = (status.node_ref, status.last_node, status.reclaim.node if status.reclaim else None)
@@ -38,7 +41,11 @@ def tokens_for(machine: MachineView, capi: CapiMachineView | None, former_provid
 def find_nodes(
     machine: MachineView, capi: CapiMachineView | None, nodes: Nodes, former_provider_id: str
 ) -> tuple[Known[NodeView], Known[NodeView]]:
-    """Return `node` and `last_node` of the observation."""
+    """Return the machine's present Node, and a Node that an earlier Machine may have left behind.
+
+    They become `node` and `last_node` of the observation. `former_provider_id` is that of the machine's last
+    CAPI Machine.
+    """
     return find_node(machine, capi, nodes), find_last_node(machine, capi, nodes, former_provider_id)
 
 

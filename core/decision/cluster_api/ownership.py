@@ -81,6 +81,10 @@ def foreign_roles(obs: Observation) -> tuple[Role, ...]:
 
 
 def _is_our_machine(capi: CapiMachineView, machine: MachineView) -> bool:
+    """Whether the CAPI Machine belongs to this ScheduledMachine, so that we may change and delete it.
+
+    A Machine in another Cluster counts only if it has our owner reference already.
+    """
     if is_elsewhere(capi, machine) and owned_by(capi.metadata, machine.metadata) is None:
         return False  # if we adopted it, we could not drain its Node
     return is_ours(capi.metadata, machine.metadata, machine.status.machine_ref)
@@ -94,7 +98,11 @@ def adoptions(
     *,
     undo: bool = False,
 ) -> tuple[AdoptOwner, ...]:
-    """Return the actions that correct the owner references of our objects, or with `undo` remove them."""
+    """Return the actions that correct the owner references of our objects, or with `undo` remove them.
+
+    After a restore, the ScheduledMachine has a new uid, and the garbage collector would delete objects with
+    the old one. `undo` serves `--cascade=orphan`. `host` is the infrastructure object.
+    """
     actions = []
     needed = owned_by if undo else _needs_owner
     for role, known in ((Role.MACHINE, capi), (Role.INFRASTRUCTURE, host), (Role.BOOTSTRAP, bootstrap)):

@@ -45,12 +45,20 @@ class DryRunError:
 
 
 def passed_short_check(machine: MachineView) -> SpecCheck:
-    """Return the SpecCheck that stands for a passed short check: the spec's digest, and no reason yet."""
+    """Return the SpecCheck that stands for a passed short check: the spec's digest, and no reason yet.
+
+    A short check is a dry run of the infrastructure object alone. It lets a new machine be created at once;
+    the real creates then check the rest.
+    """
     return SpecCheck(digest=machine.digest)
 
 
 def short_check(obs: Observation) -> Create | None:
-    """Return the create of the infrastructure object if only that needs a dry run; None if all three do."""
+    """Return the create of the infrastructure object if only that needs a dry run; None if all three do.
+
+    That is enough for a new machine without objects or failures, whose real creates check the rest at once.
+    It saves two requests.
+    """
     machine = obs.machine
     parts = (obs.bootstrap, obs.infrastructure, obs.capi_machine)
     if (
@@ -69,12 +77,15 @@ def field_names(create: Create) -> frozenset[tuple[str, ...]]:
     """Return the paths of all fields in the spec of an object, each prefixed with its apiVersion and kind.
 
     These paths alone determine whether the object has unknown fields.
+
+    So one dry run that has passed serves all objects with the same paths.
     """
     manifest = create.manifest
     return frozenset(_paths(manifest["spec"], (manifest["apiVersion"], manifest["kind"])))
 
 
 def _paths(value: object, path: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
+    """Yield `path`, and the path of each field below it in the JSON `value`. A list's items share `[]`."""
     yield path
     if isinstance(value, Mapping):
         for name, item in value.items():
@@ -93,14 +104,21 @@ def for_full_check(obs: Observation) -> Observation:
 
 
 def needs_check_first(obs: Observation, check: SpecCheck) -> bool:
-    """Whether the creates have to wait for a dry run."""
+    """Whether the creates have to wait for a dry run.
+
+    They do while the present spec has no result in `check`, unless a dry run of the infrastructure object has
+    just passed and no action has failed. They never wait if the caller makes no dry runs.
+    """
     if check.reason is not None or obs.spec_check is None:
         return False
     return obs.failure is not None or obs.spec_check != Present(passed_short_check(obs.machine))
 
 
 def result_of(machine: MachineView, errors: Sequence[DryRunError], now: datetime) -> SpecCheck:
-    """Return the result of the dry runs of a machine's objects: the most serious of their errors."""
+    """Return the result of the dry runs of a machine's objects: the most serious of their errors.
+
+    Unknown fields come first, then a refusal, then a missing response. The result becomes `status.specCheck`.
+    """
     errors = [error for error in errors if not _counts_twice(machine, error)]
     unknown = [
         f"spec.{error.create.role.value}Spec.{one_line(field, 100)}"
@@ -131,7 +149,11 @@ def _counts_twice(machine: MachineView, error: DryRunError) -> bool:
 
 
 def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck | None:
-    """Return the new `status.specCheck`. It has no reason until the present spec is checked."""
+    """Return the new `status.specCheck`. It has no reason until the present spec is checked.
+
+    The field has the result of the spec's dry run. An edit resets it, and a new result in the observation
+    replaces it. A spec from a release without dry runs is marked `lenient`: its unknown fields block nothing.
+    """
     machine = obs.machine
     status = obs.machine.status
     check = status.spec_check
@@ -162,7 +184,10 @@ def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck |
 
 
 def is_news(result: SpecCheck, machine: MachineView) -> bool:
-    """Whether the result of a dry run is about the present spec, and status does not have it yet."""
+    """Whether the result of a dry run is about the present spec, and status does not have it yet.
+
+    The controller keeps a result in memory only for as long as this is true.
+    """
     stored = machine.status.spec_check
     if stored is None or stored.digest != result.digest:
         return result.digest == machine.digest
@@ -173,7 +198,10 @@ def is_news(result: SpecCheck, machine: MachineView) -> bool:
 
 
 def blocks_creation(check: SpecCheck | None) -> bool:
-    """Whether nothing may be created from the spec."""
+    """Whether a dry run has found unknown fields, so that nothing may be created from the spec.
+
+    A `lenient` spec is older than this check, and still joins.
+    """
     return check is not None and check.reason == reasons.UNKNOWN_FIELDS and not check.lenient
 
 

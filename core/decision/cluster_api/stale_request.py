@@ -15,6 +15,8 @@ def stale_request(context: CapiContext, machine_uid: str) -> tuple[Reclaim | Non
     """Return the new `status.reclaim`, which records a stale request, and the Event about it.
 
     The request is recorded before it is removed from the Node, so that a later request can be told from it.
+
+    A stale request was meant for the previous Machine. `machine_uid` is the uid of the present CAPI Machine.
     """
     record = reclaim_record(context)
     request = context.stale
@@ -31,6 +33,8 @@ def clear_stale(context: CapiContext, node: NodeView, machine_uid: str) -> tuple
     """Return the action that removes a stale request from the Node; none until status records the request.
 
     Once it is recorded, any later request counts as a real one.
+
+    A stale request was meant for the previous Machine. `machine_uid` is the uid of the present CAPI Machine.
     """
     record = context.status.reclaim
     request = context.stale

@@ -56,7 +56,12 @@ def with_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
 def _deletion_times(
     context: ReconcileContext, node: NodeView
 ) -> tuple[PodEndCause, list[tuple[PodView, datetime]]]:
-    """Return the cause, and each pod that still runs with the time of its deletion."""
+    """Return why the pods of an absent host are ended, and each running pod with the time of its deletion.
+
+    If the host has announced a suspend or a shutdown, they are due at once, apart from a back-off. If it is
+    only unreachable, each is due shortly before its toleration ends: our short grace period has to come
+    before Kubernetes' own deletion.
+    """
     spec = context.machine.spec
     if announces_stop(node) and context.keeps_host and spec is not None and spec.has_agent:
         return PodEndCause.HOST_STOPS, [

@@ -40,7 +40,11 @@ def announces_stop(node: NodeView) -> bool:
 
 
 def features_on(spec: ScheduledMachineSpec, node: NodeView) -> tuple[AgentFeature, ...]:
-    """Return the features that the agent has to confirm: the spec's triggers, and those set on the Node."""
+    """Return the features that the agent has to confirm: the spec's triggers, and those set on the Node.
+
+    The controller requests three features through the Node: to report the owner's absence, to keep the host
+    awake, and to wake it.
+    """
     asked = (
         (AWAY_FOR, WANTED_UNTIL in node.annotations),
         (KEEP_AWAKE, AWAKE_UNTIL in node.labels),
@@ -60,7 +64,10 @@ def is_confirmed(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
 
 
 def ignored_triggers(triggers: Iterable[Trigger], node: NodeView) -> tuple[Trigger, ...]:
-    """Return the triggers that the Node's heartbeat does not mention; none without a heartbeat."""
+    """Return the triggers that the Node's heartbeat does not mention; none without a heartbeat.
+
+    The agent does not watch for these, so it could miss the owner.
+    """
     beat = keys.HEARTBEAT.on(node)
     return () if beat is None else tuple([it for it in triggers if beat.confirms(it) is None])
 
@@ -77,6 +84,9 @@ def is_overdue(trigger: Trigger, spec: ScheduledMachineSpec, node: NodeView, rep
 
 
 def watches_nothing(node: NodeView) -> bool:
-    """Whether the last heartbeat reports an empty list of programs, and no working trigger."""
+    """Whether the last heartbeat reports an empty list of programs, and no working trigger.
+
+    Such an agent would never give the host back, so a taint keeps new pods away.
+    """
     beat = keys.HEARTBEAT.on(node)
     return beat is not None and beat.digest == _NO_PROGRAMS and beat.fulfilled.isdisjoint(TRIGGERS)

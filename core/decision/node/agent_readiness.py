@@ -66,7 +66,11 @@ _NO_AGENT: Final = Readiness()
 
 
 def agent_readiness(context: ReconcileContext) -> Readiness:
-    """Return the condition AgentReady: whether an agent watches for everything that the spec names."""
+    """Return the condition AgentReady: whether an agent watches for everything that the spec names.
+
+    While the Node cannot be read, a stored problem stays, and any other stored state stays for a short time.
+    The result is empty if no agent is needed now.
+    """
     spec = context.machine.spec
     if spec is None or not spec.has_agent or not _matters(context):
         return _NO_AGENT
@@ -83,7 +87,11 @@ def agent_readiness(context: ReconcileContext) -> Readiness:
 
 
 def agent_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
-    """Return the taints that the Node needs for `requireAgent`, or for an agent that watches nothing."""
+    """Return the taints that the Node needs for `requireAgent`, or for an agent that watches nothing.
+
+    The one NoSchedule taint keeps pods away until AgentReady is True: until then, the owner may be unable to
+    get the host back.
+    """
     spec = context.machine.spec
     required = spec is not None and spec.reclaim is not None and spec.reclaim.require_agent
     if not required and not _is_unwatched(context):
@@ -138,7 +146,11 @@ def _matters(context: ReconcileContext) -> bool:
 def _by_heartbeat(
     context: ReconcileContext, node: NodeView, spec: ScheduledMachineSpec, before: Condition | None
 ) -> Readiness:
-    """Derive AgentReady from the Node's heartbeat. `before` is the stored condition."""
+    """Derive AgentReady from the Node's heartbeat. `before` is the stored condition.
+
+    The first problem counts: no heartbeat, a silent agent, a host that stops, an outdated configuration, a
+    failing feature, or a desktop that reports no lock. The result also says when to check again.
+    """
     beat = keys.HEARTBEAT.on(node)
     starting = ConditionState("Unknown", reasons.AGENT_STARTING, messages.agent_starting(node.name, spec))
     if beat is None:
@@ -221,6 +233,9 @@ def _watching(
 
 
 def _unchanged_until(context: ReconcileContext, limit: timedelta | None) -> datetime | None:
-    """Return when the heartbeat will have been the same for `limit`; None if that is not measured."""
+    """Return when the agent's heartbeat will have gone without a renewal for `limit`.
+
+    Callers stop trusting the heartbeat then. Return None without a limit, or if its age is not measured.
+    """
     seen = context.obs.heartbeat
     return None if seen is None or limit is None else later(context.now, limit - seen.age)

@@ -104,12 +104,20 @@ def agent_file(spec: ScheduledMachineSpec, *, comments: bool = True) -> str:
 
 @functools.lru_cache(maxsize=512)
 def _rendered(commands: tuple[str, ...], triggers: tuple[Trigger, ...], *, comments: bool) -> str:
+    """Render the agent's configuration from `spec.killIfCommands` and the triggers.
+
+    The result is cached, because each reconcile compares it with the cluster. The form without comments goes
+    into a Node annotation, and is adapted so that older agents can read it.
+    """
     entries = origins(commands)
     text = render(config_from(entries, AgentConfig(triggers=triggers)), entries if comments else ())
     return text if comments else for_older_agents(text)
 
 
 def needs_agent_config(machine: MachineView, node: NodeView | None) -> bool:
-    """Whether the machine asks for the node agent, or its Node still has the label of one."""
+    """Whether the machine asks for the node agent, or its Node still has the label of one.
+
+    Only then does the controller watch and read the agent's ConfigMap.
+    """
     wanted = machine.spec is not None and machine.spec.has_agent
     return wanted or (node is not None and is_labelled(node.labels))

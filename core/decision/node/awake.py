@@ -17,7 +17,8 @@ from fivespot.core.protocol import keys
 def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
     """Return the action that sets, renews or removes the label `awake-until`, and when to renew it next.
 
-    The patch that ends a loan removes the label, too.
+    With `spec.reclaim.keepAwake`, the agent keeps the host from sleeping until that time. The time runs out
+    if no controller renews it. The patch that ends a loan removes the label, too.
     """
     node = context.joined
     spec = context.machine.spec

@@ -9,7 +9,10 @@ from fivespot.core.names import CORDONED_BY
 
 
 def cordoned_by_us(context: ReconcileContext, node: NodeView) -> bool:
-    """Whether the Node's annotation `cordoned-by` names this machine."""
+    """Whether the Node's annotation `cordoned-by` names this machine.
+
+    Only such a cordon may be lifted again. Any other may be an administrator's.
+    """
     return node.annotations.get(CORDONED_BY) == context.mark
 
 

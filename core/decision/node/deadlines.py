@@ -71,6 +71,8 @@ def must_be_stored(stored: Shutdown, wanted: Shutdown) -> bool:
     """Whether a changed removal must be stored before any action.
 
     That is so if its manner has changed, or the deadlines of a graceful removal have.
+
+    The manner is graceful or urgent. A controller that takes over has to continue with the same values.
     """
     if stored.manner is not wanted.manner:
         return True

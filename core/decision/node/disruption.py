@@ -35,7 +35,10 @@ A = TypeVar("A", EvictPod, DeletePod)
 
 
 def cause_of_drain(context: ReconcileContext) -> PodEndCause:
-    """Return why a Node is drained. Without a removal, it has come back without its Machine."""
+    """Return why a Node is drained, for the message to its pods' authors and for the metrics.
+
+    If status records no removal, the Node is left over: it has come back without its Machine.
+    """
     shutdown = context.status.shutdown
     return (
         PodEndCause.LEFT_OVER
@@ -45,7 +48,10 @@ def cause_of_drain(context: ReconcileContext) -> PodEndCause:
 
 
 def cause_of_stop(context: ReconcileContext, node: NodeView) -> PodEndCause:
-    """Return why the work on a host is stopped at once."""
+    """Return why the pods of a host are deleted at once: a reclaim, or the kill switch.
+
+    The cause appears in the message to the pods' authors, and in the metrics.
+    """
     shutdown = context.status.shutdown
     killed = shutdown is not None and shutdown.cause == Decider.KILL_SWITCH.value
     # The removal of a deleted machine stays urgent after the kill switch, and does not name it.
@@ -67,6 +73,8 @@ def pod_condition(why: Disruption, now: datetime) -> dict[str, Any]:
     """Return the pod condition DisruptionTarget.
 
     It needs the present time. Otherwise the disruption controller would reset it as stale.
+
+    We set it before we delete a pod, so that a Job's failure policy can ignore that pod's end.
     """
     return {
         "type": "DisruptionTarget",

@@ -216,7 +216,11 @@ class DrainHistory:
     placed: bool = False
 
     def seen(self, pods: Sequence[PodView], evicted: Collection[str], now: datetime) -> "DrainHistory":
-        """Return the history after `pods` were listed. `evicted` has the uids evicted since the last call."""
+        """Return the history after `pods` were listed. `evicted` has the uids evicted since the last call.
+
+        A new pod whose controller has had a pod evicted counts as a return, and prolongs that controller's
+        back-off. Without it, a pod that tolerates the cordon would be evicted in a tight loop.
+        """
         known = self.evicted | {self.owners.get(uid, "") for uid in evicted} - {""}
         new = {pod.uid: controller_of(pod) for pod in pods if pod.uid not in self.owners}
         back = known.intersection(new.values())

@@ -53,7 +53,11 @@ class DrainStep:
 
 
 def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) -> DrainStep:
-    """Return the state of the drain. Each reconcile checks all pods again, because some come back."""
+    """Return the state of the drain. Each reconcile checks all pods again, because some come back.
+
+    The state tells the caller whether to evict, to read the volumes first, or to end the loan because the
+    Node is empty or the time is up. The result also has `shutdown` with the drain's progress.
+    """
     obs = context.obs
     now = context.removal_time
     holds = outlasts_deadlines(context, shutdown)
@@ -86,7 +90,11 @@ def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) ->
 
 
 def with_volumes(context: ReconcileContext, drain: Drain, node: NodeView) -> Drain | None:
-    """Return the drain with the volumes that it waits for; None if `Part.VOLUMES` has to be read first."""
+    """Return the drain with the volumes that it waits for; None if `Part.VOLUMES` has to be read first.
+
+    A Node stops listing a volume before it is detached. So once the pods are gone from a Node that had
+    volumes, the VolumeAttachments decide.
+    """
     obs = context.obs
     if drain.remaining or not (node.unschedulable and node.reachable and (drain.volumes or obs.had_volumes)):
         return drain
@@ -96,7 +104,7 @@ def with_volumes(context: ReconcileContext, drain: Drain, node: NodeView) -> Dra
 
 
 def evictions(context: ReconcileContext, drain: Drain, node: NodeView) -> list[EvictPod]:
-    """Return the next evictions of a drain."""
+    """Return the next evictions of a drain, each with the explanation for the pod's author."""
     return explained(drain.evictions, cause_of_drain(context), node, context.pods)
 
 
@@ -107,12 +115,19 @@ def after_timeout(drain: Drain, node: NodeView) -> list[DeletePod]:
 
 
 def overdue_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
-    """Return the deletions of `after_timeout`, except for pods that keep coming back and are in back-off."""
+    """Return the deletions of the pods that are left after a drain's deadline.
+
+    Pods that their controller keeps replacing on this Node are skipped during their back-off.
+    """
     return [each for each in after_timeout(drain, node) if each.uid in drain.due]
 
 
 def evict(context: ReconcileContext, step: DrainStep, node: NodeView, between: Group | None) -> Plan:
-    """Return the plan that cordons the Node, performs the caller's actions `between`, and evicts the pods."""
+    """Return the plan that cordons the Node, performs the caller's actions `between`, and evicts the pods.
+
+    Its message says what the drain waits for. The machine is requeued at the deadlines, and soon while
+    volumes are attached, because no watch reports their detachment.
+    """
     drain = step.drain
     volumes = context.obs.volumes
     held = step.state is DrainState.HELD

@@ -27,7 +27,11 @@ _MOST_HOURS: Final = 168
 def label_upkeep(
     context: ReconcileContext, node: NodeView, notice: Notice | None
 ) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
-    """Return the action that updates the labels of a wanted Node, and when `hours-left` next decreases."""
+    """Return the action that updates the labels of a wanted Node, and when `hours-left` next decreases.
+
+    Pods select a Node by these labels: that it is lent, when it leaves, and how many hours it stays. During a
+    pause or with an invalid spec, only existing labels of hours are changed.
+    """
     end = notice.leaves_at if notice is not None else None
     hours, wakes = _hours_left(notice, context.now) if notice and context.policy.label_hours else (None, ())
     promised = node.labels.get(HOURS_LEFT)
@@ -94,5 +98,6 @@ def _hours(left: timedelta) -> int:
 
 
 def _changes(node: NodeView, wanted: Mapping[str, str | None]) -> tuple[SetLabels, ...]:
+    """Return the action that gives the Node the `wanted` labels; none if it has them. None removes one."""
     changed = differing(node.labels, wanted)
     return (SetLabels(node=node.name, uid=node.uid, labels=changed),) if changed else ()

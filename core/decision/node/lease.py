@@ -14,7 +14,11 @@ _RENEWED_BEFORE: Final = timedelta(hours=1)
 
 
 def lease_end(present: datetime | None, now: datetime, policy: Policy) -> datetime:
-    """Return the expiry time to write on the Node: `present` until its renewal is due, then a new one."""
+    """Return the expiry time to write on the Node: `present` until its renewal is due, then a new one.
+
+    `present` is the time that a label or annotation such as `awake-until` has now. It runs out if the
+    controller stops. A simulation saves the renewals: it gets a time that never comes.
+    """
     if not policy.renew_marks:
         return from_seconds(LAST_SECOND)
     if present is not None and now < renewal_of(present) and present <= later(now, LEASE):

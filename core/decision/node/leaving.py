@@ -30,6 +30,10 @@ def leaving(
     """Return the plan for one step of a removal, with these groups of actions.
 
     In an urgent removal, `reason` is replaced by that of the reclaim or the kill switch.
+
+    `shutdown` is the new `status.shutdown`. The machine is requeued at its deadline, and at `wakes`; both are
+    on the clock of `context.removal_time`. `reclaim` replaces `status.reclaim` if it is given, and `remedy`
+    is advice that ends the message.
     """
     if context.target.manner is Manner.NOW:
         reason = (
@@ -55,7 +59,10 @@ def leaving(
 
 
 def not_begun(context: ReconcileContext, shutdown: Shutdown) -> Plan:
-    """Return the plan for a removal that has to wait for the end of a pause, or for a slot to drain."""
+    """Return the plan for a removal that has to wait for the end of a pause, or for a slot to drain.
+
+    Its only action removes the labels that promise pods more hours on the Node.
+    """
     withdrawal = best_effort(*withdraw_hours(value_of(context.node)))
     if context.paused_by:
         return leaving(context, shutdown, reasons.PAUSED, paused(context.paused_by), withdrawal)

@@ -54,7 +54,10 @@ def memory_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
 
 
 def memory_condition(context: ReconcileContext) -> ConditionState | None:
-    """Return MemoryAvailable; None while the Node can take pods."""
+    """Return MemoryAvailable as False if a lack of memory keeps pods off the Node; else None.
+
+    Either the agent reports a shortage, or the kubelet reports MemoryPressure under `ownerFirst`.
+    """
     if (node := context.joined) is None:
         return None
     if _is_short(context):
@@ -66,6 +69,7 @@ def memory_condition(context: ReconcileContext) -> ConditionState | None:
 
 
 def _is_short(context: ReconcileContext) -> bool:
+    """Whether a live agent on the lent host reports that the owner leaves too little memory for new pods."""
     return context.joined is not None and _heartbeat(context.joined).memory_short and _is_heard(context)
 
 
@@ -80,4 +84,5 @@ def _is_heard(context: ReconcileContext) -> bool:
 
 
 def _heartbeat(node: NodeView) -> Heartbeat:
+    """Return the agent's heartbeat from the Node's annotation; one that reports nothing if there is none."""
     return keys.HEARTBEAT.on(node) or NO_WORDS

@@ -18,6 +18,7 @@ SETTING_TAINTS: Final = "setting the taints"
 
 
 def leaving_soon(node: str, at: str) -> str:
+    """Announce that a Node has the taint of `spec.notice`, because its loan ends at the time `at`."""
     return f"Node {node} leaves its cluster at {at}, and takes no new pods: it has the taint {LEAVING_TAINT}"
 
 
@@ -26,6 +27,7 @@ def taints_set(count: int) -> str:
 
 
 def taint_conflict(taints: Sequence[str]) -> str:
+    """Report taints of others that have the key and effect of one in the spec, but another value."""
     return (
         f"the Node has {listed(taints)} already, not set by 5-Spot: "
         "remove it from the Node or from spec.nodeTaints"
@@ -42,12 +44,17 @@ _FOLLOW: Final = (
 
 
 def no_namespace(*, plain: bool) -> str:
+    """Return the advice to append if the agent's ConfigMap cannot be written for lack of its namespace.
+
+    `plain` is true for the Node of `spec.node`, and false for a Node of Cluster API.
+    """
     if plain:
         return f"; in the cluster of the Node, run: kubectl create namespace {SYSTEM_NAMESPACE}"
     return "; apply deploy/child-cluster to the child cluster"
 
 
 def owner_not_first(node: str, spec: ScheduledMachineSpec) -> str:
+    """Warn that the agent works, but the host does not give its owner priority over the pods as specified."""
     return (
         f"{agent_watching(node, spec)}, but spec.reclaim.ownerFirst is not in force there; "
         f"if the agent was installed by hand, run on the host: sudo {AGENT_PROGRAM} install --owner-first; "
@@ -56,6 +63,7 @@ def owner_not_first(node: str, spec: ScheduledMachineSpec) -> str:
 
 
 def memory_short(node: str) -> str:
+    """Explain why a Node takes no new pods while its agent reports a shortage of memory."""
     return (
         f"the owner of Node {node} leaves too little memory for new pods, counting the owner's swap; "
         "if this recurs, reserve the owner's usual memory in the kubelet"
@@ -63,6 +71,7 @@ def memory_short(node: str) -> str:
 
 
 def memory_pressure(node: str) -> str:
+    """Explain a MemoryPressure on a host whose pods have the memory limit of `spec.reclaim.ownerFirst`."""
     return (
         f"the kubelet of Node {node} reports MemoryPressure, and evicts pods; it counts the limit of "
         "spec.reclaim.ownerFirst as their capacity, so compare its evictionHard with the host's free memory"
@@ -70,22 +79,29 @@ def memory_pressure(node: str) -> str:
 
 
 def agent_watching(node: str, spec: ScheduledMachineSpec) -> str:
+    """Return the message of a healthy AgentReady: the programs and events that make the agent reclaim."""
     watched = _asked(spec, "the programs of spec.killIfCommands", events_of(spec.triggers))
     return f"the node agent on Node {node} watches for {watched}"
 
 
 def agent_starting(node: str, spec: ScheduledMachineSpec) -> str:
+    """Return the message of AgentReady until a heartbeat confirms the spec's programs and triggers."""
     fields = _asked(spec, "spec.killIfCommands", [it.path for it in spec.triggers])
     return f"waiting for the node agent on Node {node} to confirm {fields}"
 
 
 def host_stops(node: str) -> str:
+    """Return the message of AgentReady while the last heartbeat says that the host sleeps or shuts down."""
     return (
         f"the host of Node {node} has announced a suspend or a shutdown, and its agent has not reported since"
     )
 
 
 def agent_not_seen(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
+    """Warn that the Node has no heartbeat of an agent, with the consequences and what to check.
+
+    `lent` says whether the host is lent now. If it is not, the missing agent may also keep the Node closed.
+    """
     return (
         f"no node agent has reported from Node {node}, so {_without_agent(spec, lent=lent)}; "
         f"on the host, run: sudo {AGENT_PROGRAM} check, or install or upgrade the agent as in docs/agent.md"
@@ -93,6 +109,10 @@ def agent_not_seen(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
 
 
 def agent_silent(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
+    """Warn that the agent's heartbeat is no longer renewed, with the consequences and what to check.
+
+    `lent` says whether the host is lent now. If it is not, the silent agent may also keep the Node closed.
+    """
     return (
         f"the node agent on Node {node} has stopped reporting, so {_without_agent(spec, lent=lent)}; "
         f"on the host, run: systemctl status 5spot-reclaim-agent; {_pods_of(spec)}"
@@ -100,6 +120,7 @@ def agent_silent(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
 
 
 def agent_outdated(node: str) -> str:
+    """Warn that the agent's heartbeat shows another list of programs than the spec, and say how to fix it."""
     return (
         f"the node agent on Node {node} watches for other programs than spec.killIfCommands; "
         f"on the host, run: 5spot-agent status; {_FOLLOW}; {_AGENT_PODS}"
@@ -107,6 +128,11 @@ def agent_outdated(node: str) -> str:
 
 
 def agent_ignores(node: str, feature: AgentFeature) -> str:
+    """Warn that the agent's heartbeat does not mention a feature that the spec asks for.
+
+    The agent is too old, or, for a trigger in its configuration, has a file of its own that lacks the
+    trigger.
+    """
     too_old = f"too old for {feature.path} and needs an upgrade"
     if not isinstance(feature, Trigger) or feature.annotation:
         return f"the node agent on Node {node} is {too_old}"
@@ -117,12 +143,14 @@ def agent_ignores(node: str, feature: AgentFeature) -> str:
 
 
 def agent_fails(node: str, feature: AgentFeature) -> str:
+    """Warn that the agent knows a feature, but cannot provide it on this host, and add the remedy."""
     return (
         f"the node agent on Node {node} {feature.failure}, so {feature.path} has no effect; {feature.remedy}"
     )
 
 
 def lock_not_reported(node: str) -> str:
+    """Warn that a Node may never open, because its desktop reports no screen lock to show the owner away."""
     return (
         f"the desktop on Node {node} has reported no lock since its agent started; if it never does, "
         "spec.reclaim.awayFor keeps the Node closed until its owner logs out; to try it, lock the screen, "
@@ -144,7 +172,7 @@ def _without_agent(spec: ScheduledMachineSpec, *, lent: bool) -> str:
 
 
 def _pods_of(spec: ScheduledMachineSpec) -> str:
-    """Return the part of a message that says what to check if an agent sends no heartbeat.
+    """Return the advice for an agent without a heartbeat: check its DaemonSet's pods, and perhaps its age.
 
     An older agent reports only if it has a program to match, and only during a loan.
     """
@@ -156,6 +184,7 @@ def _pods_of(spec: ScheduledMachineSpec) -> str:
 
 
 def setting_up_agent(part: str, *, wanted: bool) -> str:
+    """Say that `part` of the agent's set-up, such as its ConfigMap, is being written, or else removed."""
     return f"{'writing' if wanted else 'removing'} the {part} of the node agent"
 
 
@@ -166,18 +195,28 @@ NODE_EMPTY: Final = "its Node is drained"
 
 
 def cordon_stays(machine: str) -> str:
+    """Return a sentence to append for a closed Node with our cordon: that cordon will not last.
+
+    An administrator might otherwise rely on it during repairs.
+    """
     return f". 5-Spot has cordoned the Node, and lifts that when it is wanted again{_for_repairs(machine)}"
 
 
 def cordon_lifted(node: str, machine: str) -> str:
+    """Warn that the controller uncordons a Node, in case an administrator relies on that cordon."""
     return f"5-Spot lifts its cordon of Node {node}{_for_repairs(machine)}"
 
 
 def _for_repairs(machine: str) -> str:
+    """Return the end of a message about our cordon: how to keep the machine out for repairs instead.
+
+    `kubectl cordon` writes nothing to a Node that is cordoned already, so the controller cannot notice it.
+    """
     return f", also after a `kubectl cordon` or `kubectl drain`; for repairs: 5spot override {machine} off"
 
 
 def drain_timed_out(left: str) -> str:
+    """Report the time-out of a drain. `left` names the pods and volumes that are still on the Node."""
     return f"the drain timed out with {left}"
 
 
@@ -227,6 +266,7 @@ def left_on_node(pods: Sequence[str], volumes: int) -> str:
 
 
 def drain_blocked(protected: Sequence[str]) -> str:
+    """Report a blocked drain. Each entry of `protected` names a pod and its PodDisruptionBudget."""
     return f"a PodDisruptionBudget blocks the drain: {listed(protected)}"
 
 
@@ -247,4 +287,5 @@ _WHY: Final = {
 
 
 def pods_ended(node: str, cause: PodEndCause) -> str:
+    """Tell the author of a pod why it was ended. Borrowers read this, so it names no program of the owner."""
     return f"5-Spot has ended the pods on Node {node}, because {_WHY[cause]}"

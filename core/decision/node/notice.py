@@ -42,7 +42,11 @@ class Notice:
 
 
 def notice_of(context: ReconcileContext) -> Notice | None:
-    """Return the notice of a wanted machine with `spec.notice`; None for all others."""
+    """Return when a wanted machine with `spec.notice` is expected to leave; None for all other machines.
+
+    The Node's labels and the taint `leaving` follow from these times, so that pods can avoid a Node that
+    leaves soon. The end is the provider's announcement, extended or replaced by that of an override.
+    """
     spec = context.machine.spec
     target = context.target
     if spec is None or spec.notice is None or not target.up:
@@ -85,7 +89,11 @@ def notice_taints(notice: Notice | None, now: datetime, kept: Sequence[Taint]) -
 def notice_events(
     context: ReconcileContext, notice: Notice | None, node: NodeView, recorded: Sequence[Taint]
 ) -> tuple[Event, ...]:
-    """Return the Event LeavingSoon if the taint `leaving` is in `recorded`, but not yet in status."""
+    """Return the Event LeavingSoon if the taint `leaving` is in `recorded`, but not yet in status.
+
+    `recorded` has the taints that the Node's annotation lists as ours. Status catches up with the same write,
+    so the Event is emitted once.
+    """
     if notice is None or notice.leaves_at is None:
         return ()
     if not _has_taint(recorded) or _has_taint(context.status.applied_node_taints):

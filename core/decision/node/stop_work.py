@@ -56,14 +56,21 @@ def pod_deletions(context: ReconcileContext, node: NodeView) -> list[DeletePod]:
 
 
 def stop_times(context: ReconcileContext) -> list[tuple[PodView, datetime]]:
-    """Return each pod that still runs on a host without a reset, and when to delete it."""
+    """Return each pod that still runs on a host without a reset, and when to delete it.
+
+    That is now, unless the pod's controller keeps replacing it on this Node. Then a short back-off prevents a
+    tight loop of deletions.
+    """
     running = [pod for pod in context.pods if has_to_go(pod) and not pod.deleting]
     waits = [[it.evicted_at for it in back_off(context, pod, FIRST_WAIT) if it.times > 1] for pod in running]
     return [(pod, min(ends, default=context.removal_time)) for pod, ends in zip(running, waits, strict=True)]
 
 
 def first_seen(context: ReconcileContext, pod: PodView) -> datetime:
-    """Return when the controller first saw a pod, on the clock of `context.removal_time`."""
+    """Return when the controller first saw a pod, on the clock of `context.removal_time`.
+
+    A pod's drain deadline and back-off count from then. A pod without a recorded age counts as new.
+    """
     return later(context.removal_time, -context.obs.pod_ages.get(pod.uid, timedelta()))
 
 
@@ -71,6 +78,9 @@ def back_off(context: ReconcileContext, pod: PodView, longest: timedelta) -> lis
     """Return the back-off entry of the pod's controller, as a list of at most one.
 
     The back-off ends at most `longest` after this pod was first seen, so newer pods cannot prolong it.
+
+    A controller gets an entry if it replaces its evicted pods on the same Node. The entry says when to end
+    the next one.
     """
     end = later(first_seen(context, pod), longest)
     owner = controller_of(pod)
@@ -105,7 +115,12 @@ class StopStep:
 
 
 def stop_step(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) -> StopStep:
-    """Return how far a reclaim has come in stopping the pods of its Node."""
+    """Return how far a reclaim has come in stopping the pods of its Node.
+
+    The caller does not end the loan during the state STOPPING, in which the kubelet gets a few seconds to end
+    the containers. The result also has the new `status.shutdown` and `status.reclaim`, which record the
+    number of pods, when they were deleted, and which of them cannot be stopped.
+    """
     obs = context.obs
     now = context.removal_time
     pods = value_of(context.obs.pods)

@@ -66,6 +66,8 @@ def _network_due_at(context: ReconcileContext, node: NodeView, taint: FoundTaint
     """Return by when the network plugin should have started; None if unknown.
 
     Start times far in the future are ignored, because they come from a wrong clock.
+
+    Until then, the Node's `taint` network-unavailable is normal, and is not reported.
     """
     starts = (context.loan_began, node.ready_changed_at, instant_or_none(taint.time_added))
     believed = [at for at in starts if at is not None and at - context.now <= _NETWORK_START]

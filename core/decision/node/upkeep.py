@@ -85,17 +85,25 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
 
 
 def lacks_taints(context: ReconcileContext, node: NodeView) -> bool:
-    """Whether the upkeep has yet to change the taints of a wanted Node."""
+    """Whether the upkeep has yet to change the taints of a wanted Node.
+
+    A closed Node opens only after that, so that the scheduler never finds it without its taints.
+    """
     return bool(_set_taints(node, _taint_plan(context, node, notice_of(context), closes=False)))
 
 
 def _ends_loan(action: Action) -> bool:
+    """Whether the action gives the host back: it deletes the CAPI Machine, or ends a plain Node's loan."""
     if isinstance(action, Delete):
         return action.role is Role.MACHINE
     return isinstance(action, ChangeNode) and action.step is NodeStep.RETURN
 
 
 def _extended(plan: Plan, actions: tuple[Action, ...], wakes: tuple[datetime, ...], **report: Any) -> Plan:
+    """Return the plan with more actions and requeue times. `report` sets other fields of the plan.
+
+    Each action gets a best-effort group of its own, so that one failure does not stop the rest.
+    """
     groups = (*plan.groups, *[best_effort(action) for action in actions])
     return attrs.evolve(plan, groups=groups, wakes=plan.wakes + wakes, **report)
 
@@ -116,6 +124,8 @@ def _lower_keep(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, 
     """Return the patch that lowers the Node's `kept-until` if it is more than a week ahead.
 
     An older admission policy refuses this patch, so it comes after all other upkeep.
+
+    The owner's keep lasts a week at most; a later time may come from a wrong clock on the host.
     """
     if (until := context.facts.need.host.kept_until) is None or until == keys.KEPT_UNTIL.on(node):
         return ()
@@ -129,6 +139,7 @@ def _lower_keep(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, 
 
 
 def _set_taints(node: NodeView, plan: TaintPlan | None) -> tuple[SetTaints, ...]:
+    """Return the action that writes the planned taints to the Node; none if they need no change."""
     if plan is None or not plan.changed:
         return ()
     version = node.resource_version
@@ -138,7 +149,11 @@ def _set_taints(node: NodeView, plan: TaintPlan | None) -> tuple[SetTaints, ...]
 def _taint_plan(
     context: ReconcileContext, node: NodeView, notice: Notice | None, *, closes: bool
 ) -> TaintPlan | None:
-    """Return the merge of all wanted taints into the Node's; None if none is wanted or recorded as ours."""
+    """Return the merge of all wanted taints into the Node's; None if none is wanted or recorded as ours.
+
+    The wanted ones are those of the spec, of the `notice` before a loan's end, of an agent that is not ready,
+    and of a shortage of memory. `closes` says that the Node is leaving: then it gets no new NoExecute taint.
+    """
     spec = context.machine.spec
     recorded = applied_taints(node.annotations)
     if spec is None:
@@ -176,6 +191,11 @@ def _taints_without_node(context: ReconcileContext) -> Taints | None:
 def _taints_status(
     context: ReconcileContext, recorded: tuple[Taint, ...], plan: TaintPlan | None
 ) -> Taints | None:
+    """Return what status reports about the taints: the `recorded` ones that we have set, and the condition.
+
+    `plan` is None if there are no taints to manage. With an invalid spec, return None to keep the stored
+    report.
+    """
     if plan is None:
         return None if context.machine.spec is None else Taints(applied=(), condition=None)
     # Report the record on the Node, not the taints that are still to be written.
@@ -183,6 +203,7 @@ def _taints_status(
 
 
 def _taints_condition(context: ReconcileContext, plan: TaintPlan) -> ConditionState:
+    """Return the condition NodeTainted: True once the Node has the wanted taints, else why it lacks them."""
     if plan.conflicts:
         names = [f"{taint.key}:{taint.effect}" for taint in plan.conflicts]
         return ConditionState("False", reasons.TAINT_OWNERSHIP_CONFLICT, messages.taint_conflict(names))

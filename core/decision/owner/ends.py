@@ -43,12 +43,18 @@ class Ends:
 
     @property
     def by_owner(self) -> str:
-        """`owner_event` after `when` or `at`, to complete the words "this ends"."""
+        """The owner's part in ending the cause, to complete the words "this ends"; empty if there is none.
+
+        An example is "when the owner has been away for 30m".
+        """
         return self.owner_event and f"{'when' if self.absence else 'at'} {self.owner_event}"
 
     @property
     def reason_for_host(self) -> str | None:
-        """The reason to write in the hold's copy on the Node. It reveals only what ends the hold."""
+        """The reason to write in the hold's copy on the Node. It reveals only what ends the hold.
+
+        Borrowers can read Nodes, so the request's own reason, which may name a program, is left out.
+        """
         return PRESENCE_REASON if self.absence else KEEP_REASON if self.keeping else None
 
 
@@ -65,7 +71,11 @@ def ends_of_hold(machine: MachineView, reason: str | None) -> Ends:
 
 
 def is_released(machine: MachineView, now: datetime) -> bool:
-    """Whether a release, `enabled: false` or one of its `Ends` has ended the stored hold."""
+    """Whether the stored hold is over, so that the machine may be lent again. False without a hold.
+
+    A hold ends by a release annotation with its time, by `enabled: false`, by `rejoinAfter`, by the
+    provider's next window, or when the owner's absence or the end of a keep was recorded.
+    """
     stored = machine.status.reclaim
     if stored is None or stored.state is not ReclaimState.HELD:
         return False
@@ -81,7 +91,10 @@ def is_released(machine: MachineView, now: datetime) -> bool:
 
 
 def follow_host(machine: MachineView, host: HostReport, hold: Reclaim, now: datetime) -> Reclaim:
-    """Return the hold with `ownerDoneAt` set if the host reports that the owner's absence or keep ends it."""
+    """Return the hold with `ownerDoneAt` set if the host reports that the owner's absence or keep ends it.
+
+    The next reconcile finds that field in status, and releases the hold.
+    """
     ends = ends_of_hold(machine, hold.reason)
     done = (ends.absence and host.is_away) or (ends.keeping and host.is_read and host.kept_until is None)
     return attrs.evolve(hold, owner_done_at=now) if done else hold

@@ -45,7 +45,7 @@ class OwnerNeed(NamedTuple):
 
     @property
     def reason(self) -> str:
-        """The reason of a condition for `after_release`."""
+        """The reason for a condition while the owner has the host without a hold: a keep, else presence."""
         return reasons.KEPT_BY_OWNER if self.keeping else reasons.WAITING_FOR_OWNER
 
 
@@ -97,6 +97,8 @@ def stored_need(machine: MachineView, now: datetime) -> OwnerNeed:
     """Return the causes for which the owner has the host, from status alone.
 
     With `awayFor`, the owner counts as present: only the Node can show that the owner is away.
+
+    The commands use it to explain why a host stays out.
     """
     away_for = machine.intent.away_for
     waiting = messages.opens_when_away(away_for.text) if away_for else ""

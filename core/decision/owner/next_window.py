@@ -18,7 +18,11 @@ LEAST_GAP: Final = timedelta(hours=1)
 
 
 def follow_provider(context: ReconcileContext, hold: Reclaim) -> Reclaim:
-    """Return the hold with `inactiveSince` and `windowOpenedAt` updated from the provider's answer."""
+    """Return the hold with `inactiveSince` and `windowOpenedAt` updated from the provider's answer.
+
+    With `rejoin: NextWindow`, a hold ends when the provider turns active after at least an hour of being
+    inactive. These two fields record the steps, so that a restart loses neither.
+    """
     if context.machine.intent.rejoin is not Rejoin.NEXT_WINDOW:
         return attrs.evolve(hold, inactive_since=None, window_opened_at=None)
     since = hold.inactive_since
@@ -35,7 +39,10 @@ def follow_provider(context: ReconcileContext, hold: Reclaim) -> Reclaim:
 
 
 def _inactive_since(context: ReconcileContext, hold: Reclaim) -> datetime:
-    """Return the best estimate of when the provider became inactive."""
+    """Return the best estimate of when the provider became inactive.
+
+    `rejoin: NextWindow` ends a hold only after a long enough inactive time, which counts from then.
+    """
     spot = context.spot
     seen = spot.last_transition_time if spot.ignored_answer is None else None
     return _changed_after(context, hold.observed_at or context.now) or seen or context.now

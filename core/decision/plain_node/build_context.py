@@ -27,17 +27,23 @@ def find_nodes(machine: MachineView, nodes: Nodes) -> tuple[Known[NodeView], Kno
 
 
 def recorded_node(machine: MachineView, nodes: Nodes) -> NodeView | None:
-    """Return the Node if the machine may touch it."""
+    """Return the Node of `spec.node` if it exists and the machine may touch it; else None."""
     return _ours(machine, nodes.named(machine.intent.node_name))
 
 
 def shows_loan(machine: MachineView, node: NodeView) -> bool:
-    """Return whether the Node is the machine's, and is open, about to open, or being drained."""
+    """Return whether the Node is the machine's, and is open, about to open, or being drained.
+
+    The Node shows this even if status is lost, so the controller can still give its reclaim priority.
+    """
     return refusal(machine.metadata, node) is None and not _is_back(machine, node)
 
 
 def needs_pods(machine: MachineView, node: NodeView) -> bool:
-    """Return whether the Node's pods matter: always, unless it is open, stays so, and its host works."""
+    """Return whether the Node's pods matter: always, unless it is open, stays so, and its host works.
+
+    The controller lists and watches a Node's pods only then.
+    """
     closed = has_taint(node) or _is_back(machine, node)
     closing = closed or machine.status.shutdown is not None or owner_waits(machine, node)
     return (closing or asks_to_end_pods(node) or is_absent(node)) and refusal(machine.metadata, node) is None
@@ -53,7 +59,11 @@ def is_idle(machine: MachineView, node: NodeView) -> bool:
 
 
 def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
-    """Return the context of an observation. A Node that the machine may not touch counts as absent."""
+    """Return the context of an observation. A Node that the machine may not touch counts as absent.
+
+    The context has what each later step needs: whether the host is lent, whether it is wanted, a reclaim
+    request, and whether another program has removed our taint.
+    """
     obs = targets.with_kill_switch_of_host(obs, now)
     machine = obs.machine
     status = obs.machine.status

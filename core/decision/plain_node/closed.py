@@ -40,7 +40,11 @@ def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason:
 def keep(
     context: PlainContext, node: NodeView, state: Existence, reason: str, message: str, *, close: bool = False
 ) -> Plan:
-    """Return a plan that only updates our claim on the Node. With `close`, it also taints and cordons it."""
+    """Return a plan that only updates our claim on the Node. With `close`, it also taints and cordons it.
+
+    The claim is the annotations that say which machine lends the Node, and since when. During a pause, only
+    `has-pods` is updated. `state`, `reason` and `message` go into status.
+    """
     claim = steps.close(context, node) if close else ()
     claim = claim or (
         steps.claim(context, node) if context.paused_by is None else steps.annotate_pods(context, node)

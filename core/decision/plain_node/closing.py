@@ -60,12 +60,20 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
 
 
 def has_begun(shutdown: Shutdown, node: NodeView) -> bool:
-    """Whether a removal has already closed the Node. An urgent removal may have only cordoned it."""
+    """Whether a removal has already closed the Node. An urgent removal may have only cordoned it.
+
+    If it has, a missing taint or cordon was removed by another program, and the drain goes on.
+    """
     signs = shutdown.remaining_pods is not None or steps.has_our_cordon(node)
     return bool(shutdown.cordoned) or (shutdown.manner is Manner.GRACEFUL and signs)
 
 
 def _drain(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
+    """Return the plan for the next step of draining a plain Node that is closed, but still lent.
+
+    It waits for the list of pods or volumes, evicts, or ends the loan once the Node is empty or the time is
+    up.
+    """
     if not isinstance(context.obs.pods, Present):
         return _without_pods(context, shutdown, node)
     step = drain_step(context, shutdown, node)
@@ -111,7 +119,11 @@ def _without_pods(context: PlainContext, shutdown: Shutdown, node: NodeView) -> 
 
 
 def _empty(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
-    """Return the plan that ends the loan of a drained Node."""
+    """Return the plan that ends the loan of a drained Node.
+
+    If an unreachable Node has terminating pods, their grace periods are shortened first. A drain that has
+    timed out keeps that reason, so that the metrics count it once.
+    """
     ready = condition(context.status.conditions, reasons.READY)
     end = required(*(cut_short(context, node) or steps.give_back(context, node, reclaim_record(context))))
     if ready is not None and ready.reason == reasons.NODE_DRAIN_TIMED_OUT:
@@ -122,7 +134,10 @@ def _empty(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
 
 
 def _timed_out(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
-    """Delete the pods that are left, and give the kubelet time to end them and to free their volumes."""
+    """Return the plan for a drain that has timed out: delete the pods that are left, then end the loan.
+
+    The kubelet first gets `unmount_wait` to end the pods and to free their volumes.
+    """
     until = later(step.shutdown.drain_deadline or context.removal_time, context.policy.unmount_wait)
     deletions = [*overdue_deletions(step.drain, node), *cut_short(context, node)]
     is_over = not deletions and context.removal_time >= until
@@ -136,6 +151,9 @@ def _stop(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     """Return the plan that closes the Node and deletes its pods at once, even during a pause.
 
     The pods are deleted even if the API server refuses the taint.
+
+    It serves a reclaim or the kill switch, and records a new request in status. Once a live list shows
+    nothing left to delete, and the kubelet has had its time, the plan ends the loan.
     """
     request = context.facts.requested
     pods = context.obs.pods

@@ -110,7 +110,11 @@ def _returned(context: PlainContext, plan: Plan) -> Plan:
 
 
 def _as_stored(context: PlainContext, state: Existence | None, reason: str, message: str) -> Plan:
-    """Return a plan without actions. While the host may be lent, status keeps what it knows of the loan."""
+    """Return a plan without actions. While the host may be lent, status keeps what it knows of the loan.
+
+    It is for a Node that is missing, cannot be read, or may not be touched. `state` determines the phase;
+    None keeps the stored one.
+    """
     status = context.status
     lent = context.keeps_host
     return Plan(
@@ -125,7 +129,10 @@ def _as_stored(context: PlainContext, state: Existence | None, reason: str, mess
 
 
 def _unreadable(context: PlainContext, why: Unknown) -> Plan:
-    """Return the plan for a Node that cannot be read: report why, and keep the stored loan."""
+    """Return the plan for a Node that cannot be read: report why, and keep the stored loan.
+
+    A deleted machine loses its finalizer only if it has never had access, and so has never changed the Node.
+    """
     name = context.machine.intent.node_name
     status = context.status
     # The first list may only be slow. The conditions report a fault in any case.
@@ -144,7 +151,11 @@ def _unreadable(context: PlainContext, why: Unknown) -> Plan:
 
 
 def _left_alone(context: PlainContext) -> Plan:
-    """Report a Node that does not exist, or that the machine may not touch."""
+    """Return the plan for a Node that does not exist, or that the machine may not touch: report why.
+
+    The message warns if the host is still lent. A deleted machine loses its finalizer, because it can clean
+    up nothing.
+    """
     meta = context.machine.metadata
     seen = value_of(context.obs.node)
     missing = Refusal(reasons.NODE_NOT_FOUND, messages.not_found(context.machine.intent.node_name))
@@ -210,7 +221,10 @@ def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
 
 
 def findings_of(context: PlainContext, _plan: Plan) -> Findings:
-    """Return what the report needs to know about the Node."""
+    """Return the part of the status report that is specific to a plain Node.
+
+    That is the start of the loan, and a warning if another machine names the same Node.
+    """
     machine = context.machine
     other = context.obs.same_host
     shared_with = messages.node_shared(machine.metadata.key, other, machine.intent.node_name) if other else ""

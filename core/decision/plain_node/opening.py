@@ -22,7 +22,11 @@ from fivespot.core.names import AGENT_HEARTBEAT, OUT_OF_SERVICE
 
 
 def begin_loan(context: PlainContext, node: NodeView) -> Plan:
-    """Return the plan for a wanted Node that is closed."""
+    """Return the plan for a wanted Node that is closed.
+
+    Unless an obstacle keeps it closed, the plan records the loan on the Node. The same patch opens the Node,
+    if it need not wait for an agent's scan or for its other taints.
+    """
     if (obstacle := _obstacle(context, node)) is not None:
         plan = keep_closed(context, node, Existence.JOINING, obstacle.reason, obstacle.message)
         return attrs.evolve(plan, if_stalled=obstacle.if_stalled or plan.if_stalled)
@@ -95,6 +99,7 @@ def _scan_until(context: PlainContext, node: NodeView) -> datetime | None:
 
 
 def _keep_open(context: PlainContext, node: NodeView) -> Plan:
+    """Return the plan for a Node that is open and wanted: keep our claim, and report whether it is Ready."""
     reason, message = (
         (reasons.RECONCILE_SUCCEEDED, shared.node_ready(node.name))
         if node.ready

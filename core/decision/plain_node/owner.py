@@ -70,7 +70,11 @@ def _while_closed(it: _Seen) -> bool:
 
 
 def _while_opening(it: _Seen) -> bool:
-    """Whether an opening is called off, because the agent has not repeated in time that the owner is away."""
+    """Whether an opening is called off, because the agent has not repeated in time that the owner is away.
+
+    `it.too_late` is the end of that time. Until then, a Node without a heartbeat keeps waiting. The
+    repetition is needed because the first report may be from an agent that has died since.
+    """
     in_time = it.too_late is not None and it.now < it.too_late
     return not (in_time and (it.away or keys.HEARTBEAT.on(it.node) is None))
 
@@ -83,7 +87,10 @@ def _while_open(it: _Seen) -> bool:
 
 
 def _keeps_ignoring_trigger(it: _Seen) -> bool:
-    """Whether the agent has left a trigger of the spec unconfirmed for too long."""
+    """Whether the agent has left a trigger of the spec unconfirmed for too long.
+
+    Such an agent could miss the owner, so the open Node has to close.
+    """
     spec = it.obs.machine.spec
     if spec is None or not (ignored := ignored_triggers(spec.triggers, it.node)):
         return False
@@ -120,6 +127,9 @@ def owner_facts(
     """Return what the Node's annotations and its agent report about the owner.
 
     `since` is when the loan began; None if the host is not lent.
+
+    The report has the end of the owner's keep, whether `spec.reclaim.awayFor` keeps the Node closed and why,
+    and when to check again. If the Node cannot be read, it is rebuilt from status.
     """
     machine = obs.machine
     away_for = obs.machine.intent.away_for
@@ -150,6 +160,11 @@ def owner_facts(
 
 
 def _state_of(machine: MachineView, node: NodeView, since: datetime | None) -> _State:
+    """Return whether a plain Node is closed, about to open, open, or being drained.
+
+    Each state has its own rule for when the owner has the host. `since` is when the loan began; None if the
+    host is not lent.
+    """
     if since is None:
         return _State.CLOSED
     tainted = has_taint(node)

@@ -63,7 +63,11 @@ def _request_applies(context: PlainContext, node: NodeView) -> bool:
 
 
 def pod_annotations(context: PlainContext, node: NodeView) -> Mapping[str, str | None]:
-    """Return the change of `has-pods` on a closed Node. It also removes a request that is done or stale."""
+    """Return the change of `has-pods` on a closed Node. It also removes a request that is done or stale.
+
+    The annotation tells the agent whether borrowers' pods are left, and whether a request would end them
+    sooner. Nothing changes while the pods are not listed.
+    """
     if not isinstance(context.obs.pods, Present):
         return {}
     found = _closed_pods(context, node)
@@ -80,7 +84,11 @@ def _invites_requests(node: NodeView) -> bool:
 
 
 def _closed_pods(context: PlainContext, node: NodeView) -> ClosedPods | None:
-    """Return the value of `has-pods`; None without a borrower's pod."""
+    """Return the value of `has-pods`; None without a borrower's pod.
+
+    It is STOPPABLE if a reclaim request would end a pod sooner, STAYING if a pod remains that no request
+    ends, and ENDING if the pods are being ended already.
+    """
     # Under a hold or the kill switch, a request would end no pod sooner.
     if not context.is_due_back_now and any(not pod.deleting for pod in unwanted(context)):
         return ClosedPods.STOPPABLE if context.machine.intent.reclaim_enabled else ClosedPods.STAYING
@@ -105,7 +113,11 @@ def cut_short(context: PlainContext, node: NodeView) -> list[DeletePod]:
 def next_ends(
     context: PlainContext, node: NodeView, *, urgent: bool
 ) -> tuple[list[EvictPod | DeletePod], list[datetime]]:
-    """Return the evictions and deletions of unwanted pods that are due now, and the times to requeue."""
+    """Return the evictions and deletions of unwanted pods that are due now, and the times to requeue.
+
+    These are the pods of a closed Node. With `urgent`, they are deleted at once. Otherwise each is evicted,
+    and deleted at its own deadline.
+    """
     ends: list[EvictPod | DeletePod] = [*cut_short(context, node)]
     pods = unwanted(context)
     now = context.removal_time
@@ -144,7 +156,10 @@ def survivors(context: PlainContext) -> tuple[str, ...]:
 
 
 def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None:
-    """Return the condition NodeUndisturbed; None if the Node has only the pods of DaemonSets and the like."""
+    """Return the condition NodeUndisturbed; None if the Node has only the pods of DaemonSets and the like.
+
+    The condition reports the borrowers' pods that are still on a closed Node, and why each kind stays.
+    """
     if not (pods := unwanted(context)):
         # Any borrower can set the label, and no reset ends these pods.
         if spared := _to_go(context):
@@ -188,6 +203,7 @@ def _deadline(context: PlainContext, pod: PodView) -> datetime:
 
 
 def _to_go(context: PlainContext) -> list[PodView]:
+    """Return the Node's pods that a removal has to end: all but mirror, DaemonSet and finished pods."""
     return [pod for pod in context.pods if has_to_go(pod)]
 
 

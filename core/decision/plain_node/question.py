@@ -34,7 +34,11 @@ def unless_expired(facts: Facts, verdict: Verdict) -> Facts:
 
 
 def owner_annotations(context: ReconcileContext, node: NodeView, step: NodeStep) -> dict[str, str | None]:
-    """Return the annotations about the owner that the Node should have after a step. None removes one."""
+    """Return the annotations about the owner that the Node should have after a step. None removes one.
+
+    They tell the agent what to report: `away-for`, the ask `wanted-until`, and the triggers. The patch also
+    removes a keep that has ended, and a heartbeat that replies to an earlier ask.
+    """
     away_for = context.machine.intent.away_for
     kept_until = context.facts.need.host.kept_until
     text = away_for.text if away_for else None
@@ -76,7 +80,11 @@ def _question(context: ReconcileContext, node: NodeView) -> str | None:
 
 
 def _end_of_offer(facts: Facts, verdict: Verdict) -> datetime | None:
-    """Return when the active answer or the override has certainly ended; None if no end is announced."""
+    """Return when the active answer or the override has certainly ended; None if no end is announced.
+
+    This is the announced end plus a margin for a late provider. The agent need not report the owner's absence
+    after it.
+    """
     offer = offer_of(facts)
     status = facts.obs.machine.status
     end = offer.until if offer.decider is Decider.OVERRIDE else announced_end(verdict, status)

@@ -35,7 +35,7 @@ Kubernetes reads only the key.
 
 
 def has_taint(node: NodeView) -> bool:
-    """Whether the Node has our taint. It is ours also if the kubelet has registered with it."""
+    """Whether the Node has our taint `closed`. It is ours also if the kubelet has registered with it."""
     return any(map(_is_our_taint, node.taints))
 
 
@@ -58,9 +58,10 @@ def claim(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
 
 
 def annotate_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """Return the patch that updates only `has-pods` on a closed, claimed Node.
+    """Return the patch that updates `has-pods` on a closed, claimed Node, and removes a finished request.
 
-    It is used during a pause, because the owner still reads that annotation then.
+    That annotation tells the agent whether borrowers' pods are left. This patch is used during a pause,
+    because the owner still reads the annotation then.
     """
     if context.keeps_host or names.CLAIMED_BY not in node.annotations:
         return ()
@@ -102,7 +103,11 @@ def close(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
 
 
 def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> tuple[ChangeNode, ...]:
-    """End the loan of a drained Node. `record` is the new `status.reclaim`."""
+    """Return the patch that ends the loan of a drained Node: it removes the loan's labels and annotations.
+
+    `record` is the new `status.reclaim`. A reclaim or hold in it is copied to the Node, so that it outlasts
+    the ScheduledMachine.
+    """
     ended = {
         **removed_by(NodeStep.RETURN, KeyLocation.ANNOTATION),
         names.RECLAIM_HOLD: copy_for_host(context, record),
@@ -134,10 +139,12 @@ def _is_our_taint(taint: FoundTaint) -> bool:
 
 
 def _with_taint(node: NodeView) -> tuple[FoundTaint, ...]:
+    """Return the Node's taints with our taint `closed` among them, for a patch that closes the Node."""
     return node.taints if has_taint(node) else (*node.taints, TAINT)
 
 
 def _without_taint(node: NodeView) -> tuple[FoundTaint, ...]:
+    """Return the Node's taints without our taint `closed`, for a patch that opens the Node."""
     return tuple([taint for taint in node.taints if not _is_our_taint(taint)])
 
 
@@ -163,7 +170,12 @@ def _change(
     labels: _Texts | None = None,
     annotations: _Texts | None = None,
 ) -> tuple[ChangeNode, ...]:
-    """Return the patch that gives the Node these values and the claim; none if it has them all."""
+    """Return the patch that gives the Node these values and the claim; none if it has them all.
+
+    Every step of a plain Node goes through here, so that each is one atomic patch. The claim is the
+    annotations that say which machine lends the Node and since when, and what its agent has to know. The
+    patch also sets or lifts our cordon, as `step` requires. `taints` None keeps the Node's taints.
+    """
     # Desks that sleep would otherwise look like an outage of the network, and stop the failover of servers.
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION, OUR_EXCLUSION)
     since = format_instant(context.lent_since) if context.lent_since is not None else None

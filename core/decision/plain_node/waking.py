@@ -19,6 +19,8 @@ def wake_at_value(context: ReconcileContext, node: NodeView, *, waits: bool) -> 
 
     A time in the past stays as it is, unless `waits` is true: the Node is closed after this patch, and waits
     for its owner to leave. Then the time is renewed when that is due.
+
+    With `spec.reclaim.wakeUp`, the agent reads this annotation, and wakes its sleeping host then.
     """
     if not _wakes_up(context):
         return None
@@ -54,7 +56,11 @@ def recheck_at_value(context: ReconcileContext) -> str | None:
 
 
 def wake_renewal(context: ReconcileContext, node: NodeView) -> datetime | None:
-    """Return when to renew `wake-at` on a Node that is closed and asked; None if its host sleeps."""
+    """Return when to renew `wake-at` on a Node that is closed and asked; None if its host sleeps.
+
+    The annotation tells the agent when to wake its host. The result is also None without the annotation, or
+    if the policy renews nothing.
+    """
     present = keys.WAKE_AT.on(node)
     if present is None or not node.ready or not context.policy.renew_marks:
         return None
@@ -62,6 +68,7 @@ def wake_renewal(context: ReconcileContext, node: NodeView) -> datetime | None:
 
 
 def _wakes_up(context: ReconcileContext) -> bool:
+    """Whether `spec.reclaim.wakeUp` asks the agent to wake its sleeping host for the next loan."""
     spec = context.machine.spec
     return spec is not None and spec.reclaim is not None and bool(spec.reclaim.wake_up)
 
@@ -70,6 +77,9 @@ def _earliest_loan(context: ReconcileContext, opens: datetime | None) -> datetim
     """Return the earliest time at which a loan can begin if the owner is away; None if unknown.
 
     `opens` is the start of the next window.
+
+    The schedule, an override, a hold and a keep must all allow the loan by then. A sleeping host need not
+    wake earlier.
     """
     facts = context.facts
     now = context.now
@@ -83,7 +93,11 @@ def _earliest_loan(context: ReconcileContext, opens: datetime | None) -> datetim
 
 
 def _waits_of_offer(facts: Facts, opens: datetime | None) -> tuple[datetime | None, ...]:
-    """Return when each rule ends that keeps the machine out, apart from the owner. None is an unknown end."""
+    """Return when each rule ends that keeps the machine out, apart from the owner. None is an unknown end.
+
+    These rules are the schedule, whose next window begins at `opens`, and a stronger one such as an override.
+    No loan can begin before the latest of these times.
+    """
     offer = offer_of(facts)
     if offer.up:
         return ()
@@ -92,7 +106,11 @@ def _waits_of_offer(facts: Facts, opens: datetime | None) -> tuple[datetime | No
 
 
 def _end_of_hold(ends: Ends, opens: datetime | None, now: datetime) -> datetime | None:
-    """Return the earliest end of a hold; None if unknown. `opens` is the start of the next window."""
+    """Return the earliest end of a hold; None if unknown. `opens` is the start of the next window.
+
+    A hold that the owner's absence or keep ends gives `now`: the caller assumes that the owner is away, and
+    adds the end of a keep itself.
+    """
     if ends.absence or ends.keeping:
         return now
     return opens if ends.next_window else ends.at

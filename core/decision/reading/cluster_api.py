@@ -48,6 +48,10 @@ def read_capi_machine(document: Mapping[str, Any]) -> CapiMachineView:
 
 
 def _reference(raw: Any) -> ObjectReference | None:
+    """Read a Machine's reference to its bootstrap or infrastructure object; None if it has none.
+
+    v1beta1 names an `apiVersion`, and v1beta2 only an `apiGroup`.
+    """
     if not isinstance(raw, Mapping):
         return None
     return ObjectReference(
@@ -58,7 +62,10 @@ def _reference(raw: Any) -> ObjectReference | None:
 
 
 def _explained(of: Mapping[str, Any], reason: str = "reason", message: str = "message") -> str:
-    """Return `reason: message`, short enough for a condition. A provider may quote a command's output."""
+    """Return `reason: message`, short enough for a condition. A provider may quote a command's output.
+
+    `of` is a condition or a status. `reason` and `message` are the names of its two fields.
+    """
     said = [text for name in (reason, message) if isinstance(text := of.get(name), str) and text]
     return one_line(": ".join(said), _MESSAGE_LENGTH) if said else ""
 
@@ -106,7 +113,10 @@ def read_dependent(document: Mapping[str, Any]) -> DependentView:
 
 
 def read_access(spec: Mapping[str, Any]) -> HostAccess:
-    """Read the spec of a RemoteMachine."""
+    """Read from the spec of a RemoteMachine how k0smotron reaches its host.
+
+    The controller needs this to unblock a deletion that k0smotron cannot finish.
+    """
     return HostAccess(
         address=text_of(spec, "address"),
         ssh_key=text_of(part(spec, "sshKeyRef"), "name"),
@@ -116,7 +126,10 @@ def read_access(spec: Mapping[str, Any]) -> HostAccess:
 
 
 def read_pooled_host(documents: Iterable[Mapping[str, Any]], machine: str) -> Known[HostAccess]:
-    """Return the one of a namespace's PooledRemoteMachines that is reserved for a machine."""
+    """Return the access to the pooled host that is reserved for `machine`; Absent if none is.
+
+    `documents` are a live list of the namespace's PooledRemoteMachines.
+    """
     for document in documents:
         if text_of(part(part(document, "status"), "machineRef"), "name") == machine:
             return Present(read_access(part(part(document, "spec"), "machine")))

@@ -74,6 +74,7 @@ def read_machine(
 
 
 def _identity(metadata: Metadata) -> tuple[str, int]:
+    """Return uid and generation. While both stay the same, the spec need not be parsed again."""
     return metadata.uid, metadata.generation
 
 
@@ -112,10 +113,12 @@ def _with_allowed_kinds(
 
 
 def _is_status(raw: Mapping[str, Any]) -> bool:
+    """Whether `raw` can be decoded as a status. The caller tries each field alone, to drop invalid ones."""
     return decode_or(raw, ScheduledMachineStatus, None) is not None
 
 
 def _intent(spec: ScheduledMachineSpec) -> Intent:
+    """Return the fields of a valid spec that a removal needs. `_intent_of_invalid` is for other specs."""
     return Intent(
         enabled=spec.enabled,
         kill_switch=spec.kill_switch,
@@ -134,7 +137,11 @@ def _intent(spec: ScheduledMachineSpec) -> Intent:
 
 
 def _intent_of_invalid(raw: Any) -> Intent:
-    """Return the Intent of an invalid spec. Each field is read by itself; an invalid one gets its default."""
+    """Return the Intent of an invalid spec. Each field is read by itself; an invalid one gets its default.
+
+    The Intent has the fields that a removal needs. So a machine with an invalid spec can still be killed,
+    reclaimed, disabled and deleted.
+    """
     fields = raw if isinstance(raw, Mapping) else {}
 
     def read(name: str, model: type[T], default: T) -> T:

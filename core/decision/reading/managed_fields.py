@@ -51,9 +51,11 @@ def is_placed(metadata: Mapping[str, Any]) -> bool:
 
 
 def _manages_request(entry: Mapping[str, Any]) -> bool:
+    """Whether an entry of `managedFields` owns the annotation of a reclaim request, or that of its time."""
     annotations = part(part(part(entry, "fieldsV1"), "f:metadata"), "f:annotations")
     return any(key in annotations for key in _REQUEST)
 
 
 def _latest(found: list[Mapping[str, Any]]) -> datetime | None:
+    """Return the latest time of these entries of `managedFields`; None if none has a valid one."""
     return max(filter(None, [instant_or_none(entry.get("time")) for entry in found]), default=None)

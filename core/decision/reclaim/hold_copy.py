@@ -38,7 +38,10 @@ class _Copy(ReclaimRecord):
 
 
 def has_copy(machine: MachineView) -> bool:
-    """Whether the annotation has a hold that is meant for this machine."""
+    """Whether the ScheduledMachine's annotation has the copy of a hold that is meant for this machine.
+
+    The copy shows the hold even after a restore has dropped status.
+    """
     return _copy_on(machine) is not None
 
 
@@ -59,6 +62,7 @@ def _copy_on(machine: MachineView) -> _Copy | None:
 
 
 def _read(text: str) -> _Copy:
+    """Parse the JSON of a hold's annotation. Damaged text gives an empty copy, which is still a hold."""
     try:
         return decode(json.loads(text), _Copy)
     except (ValueError, RecursionError, InvalidSpec):
@@ -85,6 +89,9 @@ def copy_for_host(context: ReconcileContext, record: Reclaim | None) -> str | No
     """Return the value of the hold's annotation on a plain Node; None if there is no hold.
 
     `record` is the machine's `status.reclaim`.
+
+    The Node keeps the hold for a machine that is deleted and created again. Borrowers can read Nodes, so the
+    value has only the hold's time, and what ends it.
     """
     hold = record if record is not None and record.state is not None else restored_hold(context)
     if hold is None:
@@ -94,7 +101,10 @@ def copy_for_host(context: ReconcileContext, record: Reclaim | None) -> str | No
 
 
 def _hold_from(context: ReconcileContext, copy: _Copy) -> Reclaim | None:
-    """Return the `status.reclaim` that a copy stands for; None if that hold is already released."""
+    """Rebuild `status.reclaim` from the copy of a hold in an annotation; None if that hold is released.
+
+    This restores the hold after status was lost, as in a restore from a backup.
+    """
     machine = context.machine
     stored = context.status.reclaim
     if copy.observed_at and stored and any(past.observed_at == copy.observed_at for past in stored.history):
@@ -109,7 +119,10 @@ def _hold_from(context: ReconcileContext, copy: _Copy) -> Reclaim | None:
 
 
 def has_outdated_copy(context: ReconcileContext) -> bool:
-    """Whether the annotation has a hold, and the new status has none."""
+    """Whether the annotation has a hold, and the new status has none.
+
+    The annotation has to be removed then, or a later reconcile would restore the hold from it.
+    """
     if RECLAIM_HOLD not in context.machine.metadata.annotations:
         return False
     record = reclaim_record(context)
@@ -117,7 +130,11 @@ def has_outdated_copy(context: ReconcileContext) -> bool:
 
 
 def copy_hold(context: ReconcileContext) -> tuple[CopyHold, ...]:
-    """Return the action that makes the annotation agree with status, if it does not."""
+    """Return the action that writes or removes the hold's annotation, so that it agrees with status.
+
+    The annotation is a backup: a restore and `clusterctl move` drop status. Return no action if the two agree
+    already.
+    """
     meta = context.machine.metadata
     record = reclaim_record(context)
     text = None

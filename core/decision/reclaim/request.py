@@ -73,7 +73,11 @@ def _had_earlier_machine(status: ScheduledMachineStatus, node_uid: str) -> bool:
 
 
 def may_be_handled(request: Request, stored: Reclaim | None) -> bool:
-    """Whether the request may be the one of the last reclaim, which we failed to remove from the Node."""
+    """Whether the request may be the one of the last reclaim, which we failed to remove from the Node.
+
+    That is so unless the request is dated after the start of the last hold. Such a request must not start a
+    second reclaim.
+    """
     held_at = stored.history[-1].held_at if stored is not None and stored.history else None
     return held_at is not None and (request.at or held_at) <= held_at
 
@@ -90,7 +94,11 @@ def is_requested(machine: MachineView, node: NodeView | None) -> bool:
 
 
 def received_at(machine: MachineView, node: NodeView, now: datetime) -> datetime | None:
-    """Return since when the request on the Node has waited; None if it is new, or if that is unknown."""
+    """Return since when the request on the Node has waited; None if it is new, or if that is unknown.
+
+    The time comes from the API server. It lets deadlines and metrics include the delay of a controller that
+    was down or busy. A request from before the loan gives None.
+    """
     status = machine.status
     since = node.requested_at
     starts = (machine.metadata.created_at, status.last_scheduled_time)
@@ -149,6 +157,7 @@ def hold(stored: Reclaim, now: datetime, rejoin_after: timedelta | None, repeats
 
 
 def _bounded(repeats: int | None) -> int:
+    """Return the number of doublings of a hold, limited to a range in which the duration cannot overflow."""
     return max(0, min(repeats or 0, _MOST_REPEATS))
 
 
@@ -176,18 +185,24 @@ def repeats_of(reclaim: Reclaim) -> int | None:
 
 
 def release(stored: Reclaim) -> Reclaim:
-    """Return the record after a release: only the history."""
+    """Return `status.reclaim` after a hold is released.
+
+    Only the history remains, and the note of the Machine for which a stale request was cleared.
+    """
     return Reclaim(history=stored.history, stale_cleared_for=stored.stale_cleared_for)
 
 
 def kubectl_release(namespace: str, name: str, observed_at: datetime | None) -> str:
-    """Return the command that releases the hold, for the condition."""
+    """Return the command that releases a hold, for the message of a condition.
+
+    `observed_at` identifies the hold, so that the annotation releases no later one.
+    """
     when = format_instant(observed_at) if observed_at else ""
     return f"kubectl annotate sm -n {namespace} {name} --overwrite {RECLAIM_RELEASE}={when}"
 
 
 def is_rapid(reclaim: Reclaim, window: timedelta) -> bool:
-    """Whether this is the third reclaim within the window."""
+    """Whether this is at least the third reclaim within `window`, which an Event then reports."""
     if reclaim.observed_at is None:
         return False
     recent = [
@@ -209,7 +224,10 @@ def held(reclaim: Reclaim | None) -> bool:
 
 
 def has_request_of(reclaim: Reclaim, node: NodeView) -> bool:
-    """Whether the Node still has the request that started this reclaim."""
+    """Whether the Node still has the request that started this reclaim.
+
+    The controller removes only that request, and never a newer one.
+    """
     if reclaim.node is None or node.uid != reclaim.node.uid or RECLAIM_REQUESTED not in node.annotations:
         return False
     return node.annotations.get(RECLAIM_REQUESTED_AT) == reclaim.requested_at

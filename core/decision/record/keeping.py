@@ -54,7 +54,10 @@ def next_record(context: ReconcileContext, status: ScheduledMachineStatus) -> Ma
 
 
 def _state_in(context: ReconcileContext, status: ScheduledMachineStatus) -> UseAndReason:
-    """Return the category in which the host's time counts from now on, such as lent, owner or fault."""
+    """Return the category in which the host's time counts from now on, such as lent, owner or fault.
+
+    `5spot history` sums up the time by these categories. `status` is the new status.
+    """
     if _override_on(context) is None:
         overdue = overdue_at(context.verdict)
         if overdue is not None and context.now >= overdue and is_punctual(context.machine.intent.schedule):
@@ -92,6 +95,7 @@ def _of_open_node(context: ReconcileContext, status: ScheduledMachineStatus) -> 
 
 
 def _override_on(context: ReconcileContext) -> Override | None:
+    """Return the machine's override if it says `on`, and has not ended; else None."""
     override = context.facts.override
     return (
         override
@@ -104,6 +108,8 @@ def _offer_changes_at(context: ReconcileContext, status: ScheduledMachineStatus)
     """Return when the schedule or an override `on` next starts or stops offering the host; None if unknown.
 
     It is unknown if a window opens before the override ends.
+
+    The record stores this time, so that an outage of the controller can be accounted for afterwards.
     """
     if (override := _override_on(context)) is None:
         return status.next_cleanup if context.schedule.active else status.next_activation
@@ -117,6 +123,10 @@ def _offer_changes_at(context: ReconcileContext, status: ScheduledMachineStatus)
 
 
 def _seen_now(context: ReconcileContext, state: UseAndReason) -> SeenNow:
+    """Collect what this reconcile sees of the provider and the Node. `state` is the host's use from now on.
+
+    From this, the record infers how the host was used since its last update, also during an outage.
+    """
     node = value_of(context.node)
     answered_at = context.verdict.last_transition
     is_same_loan = context.keeps_host and context.loan_began == context.status.last_scheduled_time

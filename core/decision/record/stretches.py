@@ -51,6 +51,8 @@ def stretches_since(
 
     `conditions` are those that were stored with the record. `outage` is a known period without a controller.
     `present` is what the reconcile sees now; None outside a reconcile.
+
+    A use is the category in which a host's time counts in `5spot history`, such as lent, joining or unknown.
     """
     before = state_of(record)
     if outage is not None and outage.until is not None:
@@ -82,7 +84,11 @@ def _begin_of(outage: Unseen, record: MachineRecord) -> datetime:
 def _lost_sight_at(
     record: MachineRecord, conditions: tuple[Condition, ...], now: datetime, outage: Unseen | None
 ) -> datetime | None:
-    """Return since when no controller has updated the record; None if there was no such outage."""
+    """Return since when no controller has updated the record; None if there was no such outage.
+
+    The signs are a known `outage`, an announced change of the schedule that the record has missed, and
+    `conditions` that are newer than the record. The time after it cannot be counted as observed.
+    """
     signs = [_begin_of(outage, record)] if outage is not None else []
     if (due := record.offer_changes_at) is not None and now - due > _MISSED:
         signs.append(max(due, record.counted_until))
@@ -98,6 +104,9 @@ def _watched(record: MachineRecord, now: datetime, present: SeenNow | None) -> I
     """Yield the stretches since the record's last update, for a time in which a controller was running.
 
     A window begins and ends when the provider changes its answer, and not at the later write of the status.
+
+    A stretch is a time in which the host had one use, such as lent. `present` is what the reconcile sees now;
+    None outside a reconcile.
     """
     before = state_of(record)
     at = present.answered_at if present is not None else None
@@ -118,6 +127,9 @@ def _unwatched(
 
     Whether the host was offered is known only until the stored announced change, and since the provider's
     last change. The time in between counts as unwatched.
+
+    A stretch is a time with one use of the host. Offered time counts as lent only if `present`, the state
+    now, shows that the same loan went on and the Node stayed Ready. Otherwise its use is unknown.
     """
     before = state_of(record)
     after = present.state

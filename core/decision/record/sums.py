@@ -32,7 +32,7 @@ class UseAndReason(NamedTuple):
 
     @property
     def is_offered(self) -> bool:
-        """Whether the time counts as offered."""
+        """Whether the schedule or an override offered the host in this time, whether it was lent or not."""
         return self.use not in (Use.NOT_OFFERED, Use.UNWATCHED)
 
 
@@ -44,7 +44,10 @@ class Stretch(NamedTuple):
 
 
 def state_of(record: MachineRecord) -> UseAndReason:
-    """Return the use and reason that have applied since `countedUntil`. The record must be valid."""
+    """Return the category in which the host's time has counted since the record's last update.
+
+    The record must have passed `is_sound`.
+    """
     return UseAndReason(Use(record.use), record.reason)
 
 
@@ -64,12 +67,17 @@ def is_sound(record: MachineRecord) -> bool:
 
 
 def _has_sound_sums(period: Period) -> bool:
+    """Whether the seconds of a window or month are plausible: none negative or huge, and few faults."""
     sums = [getattr(period, name) for name in _FIELDS.values()] + [each.seconds for each in period.faults]
     return len(period.faults) <= _MOST_FAULTS and min(sums) >= 0 and max(sums) <= _MOST_SECONDS
 
 
 def with_stretches(record: MachineRecord, stretches: Iterable[Stretch]) -> MachineRecord:
-    """Return the record with these stretches in its sums. They begin at `countedUntil`."""
+    """Return the record with these stretches in its sums. They begin at `countedUntil`.
+
+    A stretch is a time in which the host had one use, such as lent or joining. The record, which
+    `5spot history` shows, sums these up for the last seven windows of the schedule and the last two months.
+    """
     windows = list(record.windows)
     months = list(record.months)
     start = record.counted_until
@@ -124,6 +132,7 @@ def _add_to_windows(windows: list[Period], start: datetime, end: datetime, state
 
 
 def _add_to_months(months: list[Period], start: datetime, end: datetime, state: UseAndReason) -> None:
+    """Add the time from `start` to `end` to the monthly sums for `state`. A missing month is appended."""
     for month, first, last in _by_month(start, end):
         index = next((n for n, each in enumerate(months) if month_of(each.start) == month), len(months))
         if index == len(months):
@@ -132,7 +141,10 @@ def _add_to_months(months: list[Period], start: datetime, end: datetime, state: 
 
 
 def _by_month(start: datetime, end: datetime) -> Iterator[tuple[datetime, datetime, datetime]]:
-    """Split a stretch by month, and yield `(month, start, end)` for the parts in its last two months."""
+    """Split a time span by month, and yield `(month, start, end)` for the parts in its last two months.
+
+    A machine's record keeps no older months.
+    """
     newer = month_of(end)
     for month, limit in ((month_before(newer), newer), (newer, end)):
         if (first := max(start, month)) < limit:

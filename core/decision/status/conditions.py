@@ -127,6 +127,10 @@ def _override_events(context: ReconcileContext) -> tuple[Event, ...]:
 
 
 def _scheduled(sources: Sources) -> ConditionState:
+    """Return the condition Scheduled: whether the machine is wanted, and the rule that decides it.
+
+    The message also says why an invalid override is ignored.
+    """
     target = sources.context.target
     override = sources.context.facts.override
     text = sources.plan.scheduled or target.why
@@ -142,7 +146,11 @@ def _scheduled(sources: Sources) -> ConditionState:
 
 
 def _resolved(sources: Sources) -> ConditionState | None:
-    """Return the condition SpotScheduleResolved; None to keep the stored one."""
+    """Return the condition SpotScheduleResolved; None to keep the stored one.
+
+    It says whether the provider has a usable answer, and warns if an announced change is overdue. The stored
+    one stays while an answer is only briefly stale.
+    """
     context = sources.context
     spot = sources.context.spot
     if spot.reason is None or (context.verdict.active is None and spot is context.status.spot_schedule):
@@ -154,6 +162,10 @@ def _resolved(sources: Sources) -> ConditionState | None:
 
 
 def _machine_ready(sources: Sources) -> ConditionState | None:
+    """Return the condition MachineReady: the plan's own, else False with the plan's reason.
+
+    Return None to keep the stored one if the plan has no condition, and does not know the machine's state.
+    """
     plan = sources.plan
     if plan.machine_ready is not None or plan.state is None:
         return plan.machine_ready
@@ -161,6 +173,7 @@ def _machine_ready(sources: Sources) -> ConditionState | None:
 
 
 def _references_valid(sources: Sources) -> ConditionState:
+    """Return the condition ReferencesValid: whether the spec and the objects that it names are usable."""
     context = sources.context
     obs = sources.context.obs
     if context.machine.problems:
@@ -171,6 +184,11 @@ def _references_valid(sources: Sources) -> ConditionState:
 
 
 def _child_reachable(sources: Sources) -> ConditionState | None:
+    """Return the condition ChildClusterReachable: whether the cluster of the Node can be read.
+
+    Return None if there is nothing to report. The stored condition is then removed if nothing of the machine
+    exists, and kept otherwise.
+    """
     context = sources.context
     if (lost := context.obs.access_lost) is not None:
         return ConditionState("Unknown", lost.reason, lost.why)
@@ -204,6 +222,7 @@ def _reclaim_honoured(sources: Sources) -> ConditionState | None:
 
 
 def _host_unique(sources: Sources) -> ConditionState | None:
+    """Return the condition HostUnique as False if another machine or object has the same host; else None."""
     text = sources.findings.host_shared
     return ConditionState("False", reasons.HOST_SHARED, text) if text else None
 
@@ -231,10 +250,12 @@ def _override_valid(sources: Sources) -> ConditionState | None:
 
 
 def _node_is_read(sources: Sources) -> bool:
+    """Whether the Node was read, or nothing exists. Only then may a condition about the Node be removed."""
     return sources.plan.clear or isinstance(sources.context.node, Present)
 
 
 def _pods_are_read(sources: Sources) -> bool:
+    """Whether no read of the Node or its pods has failed. Only then may NodeUndisturbed be removed."""
     return not any(isinstance(part, Unknown) for part in (sources.context.node, sources.context.obs.pods))
 
 

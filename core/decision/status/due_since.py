@@ -39,6 +39,8 @@ def urgent_since(context: ReconcileContext) -> datetime | None:
     """Return when a kill switch or a reclaim request was written that status does not show yet.
 
     Return None if there is none, or if its time is unknown.
+
+    The deadline for the host's return counts from then, also if the controller was down.
     """
     machine = context.machine
     status = context.status
@@ -59,6 +61,8 @@ def _first(context: ReconcileContext, *times: datetime | None) -> datetime | Non
     """Return the earliest of `times` that lies within the loan that status records; None if none does.
 
     The result is on the clock of `context.removal_time`.
+
+    `times` are the causes of a removal. One from before this loan must not make the host overdue.
     """
     status = context.status
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
@@ -71,7 +75,11 @@ def _first(context: ReconcileContext, *times: datetime | None) -> datetime | Non
 
 
 def _closed_at(context: ReconcileContext) -> datetime | None:
-    """Return since when neither the provider nor an override wants the machine."""
+    """Return since when neither the provider nor an override wants the machine.
+
+    Return None if one of them still does, or if the time is unknown. After an outage, the deadline for the
+    host's return counts from this time.
+    """
     status = context.status
     override = context.facts.override
     if context.schedule.active or status.spot_schedule is None:
@@ -90,7 +98,11 @@ def _closed_at(context: ReconcileContext) -> datetime | None:
 
 
 def _provider_closed_at(context: ReconcileContext) -> datetime | None:
-    """Return when the provider turned inactive after the active answer in status; None if unknown."""
+    """Return when the provider turned inactive after the active answer in status; None if unknown.
+
+    After an outage, the deadline for the host's return counts from then. A time that may lie before the real
+    change is not used: it would make the host overdue too early.
+    """
     verdict = context.verdict
     stored = context.status.spot_schedule
     reference = context.machine.intent.schedule

@@ -91,7 +91,10 @@ def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> Conditi
 
 
 def is_joining(status: ScheduledMachineStatus) -> bool:
-    """Whether the host is wanted, and not in its cluster."""
+    """Whether the host is wanted, and not in its cluster.
+
+    The metrics and the troubles use this to tell a failing join from a fault of a host that has joined.
+    """
     if status.phase not in (Phase.PENDING.value, Phase.ERROR.value):
         return False
     states = {each.type: each.status for each in status.conditions}
@@ -104,7 +107,10 @@ def needs_provider(conditions: Collection[Condition]) -> bool:
 
 
 def _of_conditions(conditions: Collection[Condition]) -> list[MachineTrouble]:
-    """Return the troubles that the conditions report, in the order of `_ORDER`."""
+    """Return the troubles that the conditions report: an overdue host first, then causes before effects.
+
+    Routine reasons are left out. So is a fault of the provider while the machine is switched off.
+    """
     unusual = [each for each in conditions if each.reason not in _ROUTINE and _counts(each)]
     if not unusual:
         return []
@@ -115,7 +121,7 @@ def _of_conditions(conditions: Collection[Condition]) -> list[MachineTrouble]:
 
 
 def _counts(each: Condition) -> bool:
-    """Whether a condition is ours, and does not repeat another one."""
+    """Whether a condition may be reported as a trouble: it is ours, and does not repeat another one."""
     if each.type == reasons.AS_WANTED:
         # A later release may repeat a type of condition that this one does not know.
         return each.reason not in reasons.REASONS

@@ -75,7 +75,10 @@ class ReclaimTimes:
 
 
 def reclaim_times(decision: Decision, now: datetime) -> ReclaimTimes | None:
-    """Return the times of a reclaim whose loan a decision has ended by `now`; else None."""
+    """Return the times of a reclaim whose loan a decision has ended by `now`; else None.
+
+    The controller calls this after the decision's actions, for the metrics of how long an owner waits.
+    """
     record = decision.status.reclaim
     actions = actions_in(decision.groups)
     deletes = any(isinstance(action, Delete) and action.role is Role.MACHINE for action in actions)

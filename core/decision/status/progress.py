@@ -21,7 +21,10 @@ def stalls_at(context: ReconcileContext, plan: Plan) -> datetime | None:
 
 
 def progress_condition(context: ReconcileContext, plan: Plan) -> ConditionState | None:
-    """Return the condition; None without a wait."""
+    """Return the condition Progressing; None if the plan waits for nothing, or is paused.
+
+    It is True during a wait, and False, with advice for the user, once the wait has lasted too long.
+    """
     due = stalls_at(context, plan)
     if due is None:
         return None

@@ -31,7 +31,10 @@ class Pruned:
     stored: ScheduledMachineStatus
 
     def restore(self, status: ScheduledMachineStatus) -> ScheduledMachineStatus:
-        """Return `status` with the dropped values put back. A field that has changed since then is kept."""
+        """Return `status` with the dropped values put back. A field that has changed since then is kept.
+
+        A CRD that is older than the controller makes the API server drop new fields, which a removal needs.
+        """
         lost: dict[str, Any] = {}
         for field in attrs.fields(ScheduledMachineStatus):
             sent = getattr(self.sent, field.name)
@@ -42,7 +45,10 @@ class Pruned:
 
 
 def lost_fields(sent: Any, stored: Any, path: str) -> Iterator[str]:
-    """Return the paths of the fields that have a value in the JSON `sent`, and none in `stored`."""
+    """Return the paths of the fields that have a value in the JSON `sent`, and none in `stored`.
+
+    They show what an outdated CRD has pruned from a status. `path` is the prefix, such as `status`.
+    """
     if isinstance(sent, dict) and isinstance(stored, dict):
         for name, value in sent.items():
             if value is not None:
@@ -60,7 +66,11 @@ def status_refused(why: str) -> Event:
 
 
 def pruned_of(status: ScheduledMachineStatus, sent: Any, stored: Any) -> Pruned | None:
-    """Return what the server dropped of a status that it has just accepted; None if it stored every field."""
+    """Return what the server dropped of a status that it has just accepted; None if it stored every field.
+
+    An outdated CRD drops fields silently. `sent` is `status` as JSON, and `stored` the status in the
+    response.
+    """
     # The record only reports, so its loss is no fault of each machine. `doctor` names the old CRD.
     needed = {name: value for name, value in sent.items() if name != "record"}
     lost = sorted(set(lost_fields(needed, stored or {}, "status")))

@@ -43,7 +43,11 @@ class Report:
 
 
 def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
-    """Return the new status. Fields whose source could not be read stay as stored."""
+    """Return the new status. Fields whose source could not be read stay as stored.
+
+    The result also has the Events for what has changed, and the times at which the status may change without
+    any event. `found` is the input that depends on the way of lending.
+    """
     failure = context.obs.failure
     failed_until = None
     # A failed set-up of the agent or copy of the hold is logged and retried, but does not change the phase.
@@ -138,6 +142,7 @@ def _overlay_failure(context: ReconcileContext, plan: Plan, failure: Failure) ->
 
 
 def _failure_reason(failure: Failure) -> str:
+    """Return the reason of the condition Ready for a failed action, by its error or else by its kind."""
     if failure.reason == "Forbidden":
         return reasons.PERMISSION_DENIED
     if failure.reason in (reasons.NAME_CONFLICT, reasons.REFERENCES_INVALID):
@@ -151,6 +156,7 @@ def _failure_reason(failure: Failure) -> str:
 
 
 def _node_ready(context: ReconcileContext, plan: Plan) -> bool:
+    """Whether the Node is Ready. If it cannot be read and the plan keeps the phase, status decides."""
     node = value_of(context.node)
     if plan.state is None and isinstance(context.node, Unknown):
         return bool(context.status.ready)
@@ -163,6 +169,8 @@ def _join_history(
     """Return when the host last joined, and how often it has failed to join since then.
 
     `created` is when the loan began, and None without one.
+
+    Each new loan counts as a failed join until its Node is Ready, which resets the count.
     """
     stored = context.status
     failed = stored.failed_joins
@@ -177,6 +185,7 @@ def _join_history(
 
 
 def _taints(plan: Plan, stored: ScheduledMachineStatus) -> tuple[Taint, ...]:
+    """Return the new `status.appliedNodeTaints`: the plan's, none if nothing exists, else the stored ones."""
     if plan.taints is not None:
         return plan.taints.applied
     return () if plan.clear else stored.applied_node_taints
@@ -220,7 +229,10 @@ def _next_loan(
 
 
 def _throttled_until(context: ReconcileContext, status: ScheduledMachineStatus) -> datetime | None:
-    """Return when to write a status in which only the next transition has changed; None to write now."""
+    """Return when to write a status in which only the next transition has changed; None to write now.
+
+    This limits the writes for a provider that keeps moving its announced time.
+    """
     stored = context.status
     written = context.obs.status_written_at
     if written is None or written > context.now:
@@ -235,7 +247,11 @@ def _throttled_until(context: ReconcileContext, status: ScheduledMachineStatus) 
 def _change_events(
     context: ReconcileContext, status: ScheduledMachineStatus, plan: Plan, told: tuple[Event, ...]
 ) -> tuple[Event, ...]:
-    """Return the Events of plan and conditions, and one if phase or reason changed."""
+    """Return the Events for a status that has changed.
+
+    These are the plan's, those of the conditions (`told`), and one for a new phase or a new reason of Ready,
+    unless another Event has that reason already.
+    """
     events = plan.events + told
     before, after = (condition(each.conditions, reasons.READY) for each in (context.status, status))
     if after is None or any(event.reason == after.reason for event in events):

@@ -40,7 +40,11 @@ _NOT_DUE: Final = Return()
 
 
 def return_of(context: ReconcileContext, *, node_stays: bool = False) -> Return:
-    """Return when the host is due back, and whether it is late."""
+    """Return when the host is due back, and whether it is late.
+
+    `node_stays` says that a Node is still in the cluster although its Machine is gone. The host then counts
+    as not given back.
+    """
     if context.target.up:
         return _by_announcement(context)
     if context.has_host:
@@ -65,6 +69,8 @@ def _by_removal(context: ReconcileContext, why: str) -> Return:
     """Return when a host that is no longer wanted is due back.
 
     The deadline can only move earlier. Its time also runs during a pause or a wait for a slot.
+
+    `why` is the explanation in the condition once the host is late.
     """
     urgent = context.is_due_back_now
     graceful = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds) + _RESET
@@ -83,4 +89,5 @@ def _by_removal(context: ReconcileContext, why: str) -> Return:
 
 
 def _late(deadline: datetime, why: str) -> ConditionState:
+    """Return the condition ReturnedOnTime for a host that is past its deadline."""
     return ConditionState("False", reasons.LENT_TOO_LONG, messages.lent_too_long(deadline, why))

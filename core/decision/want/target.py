@@ -93,7 +93,11 @@ class Target:
 
 
 def with_kill_switch_of_host(obs: Observation, now: datetime) -> Observation:
-    """Return the observation with the kill switch on, if another machine with the same host has it on."""
+    """Return the observation with the kill switch on, if another machine with the same host has it on.
+
+    The kill switch frees the host, whichever machine lends it. A machine that is killed itself, or is already
+    out because it is held or disabled, keeps its own reason: `host_killed_by` is cleared.
+    """
     machine = obs.machine
     if not obs.host_killed_by:
         return obs
@@ -138,12 +142,14 @@ def facts_of(
 
 
 def _kill_switch_text(facts: Facts) -> str:
+    """Say whose kill switch applies: that of another machine with the same host, or this machine's own."""
     if other := facts.obs.host_killed_by:
         return messages.host_killed(other)
     return messages.switch("spec.killSwitch", on=facts.obs.machine.intent.kill_switch)
 
 
 def _reclaim_text(facts: Facts) -> str:
+    """Describe the machine's reclaim or hold, or say that it has none, for status and `5spot explain`."""
     return facts.need.reclaim.message if facts.need.reclaim else messages.NO_RECLAIM
 
 
@@ -153,6 +159,7 @@ def _cluster_deleting(facts: Facts) -> bool:
 
 
 def _cluster_text(facts: Facts) -> str:
+    """Say whether the machine's CAPI Cluster is being deleted, for status and `5spot explain`."""
     cluster = f"Cluster {facts.obs.machine.intent.cluster_name}"
     return messages.being_deleted(cluster, deleting=_cluster_deleting(facts))
 
@@ -164,6 +171,7 @@ def _override(facts: Facts) -> Override | None:
 
 
 def _override_text(facts: Facts) -> str:
+    """Describe the override annotation for status and `5spot explain`: valid, ended, invalid or absent."""
     override = facts.override
     if isinstance(override, Override):
         return messages.override(str(override), ended=not override.applies(facts.now))
@@ -207,7 +215,10 @@ _OF_OPERATORS: Final = tuple(link for link in _CHAIN if link.decider not in {Dec
 
 
 def chain(facts: Facts) -> tuple[Step, ...]:
-    """Return all rules with their results, strongest first. The rule `Owner` is listed only if it applies."""
+    """Return all rules with their results, strongest first. The rule `Owner` is listed only if it applies.
+
+    `5spot explain` prints them, to show why a machine is wanted or not. The schedule comes last.
+    """
     links = tuple(
         Step(decider=link.decider, decides=link.decides(facts), up=link.up(facts), text=link.text(facts))
         for link in _CHAIN
@@ -219,12 +230,20 @@ def chain(facts: Facts) -> tuple[Step, ...]:
 
 
 def target_of(facts: Facts) -> Target:
-    """Return the target from the first step that applies."""
+    """Return whether the machine should be lent now, by the strongest rule that applies.
+
+    The order is: deletion, kill switch, reclaim, `spec.enabled`, deletion of the Cluster, the owner's keep or
+    presence, the override, and last the schedule.
+    """
     return _first_of(_CHAIN, facts)
 
 
 def offer_of(facts: Facts) -> Target:
-    """Return what the target would be if the owner did not need the host."""
+    """Return what the target would be if the owner did not need the host.
+
+    This is the offer: what the schedule and the operators want. It shows whether only the owner prevents a
+    loan.
+    """
     return _first_of(_OF_OPERATORS, facts)
 
 
@@ -238,6 +257,10 @@ def _first_of(links: tuple[_Link, ...], facts: Facts) -> Target:
 
 
 def _target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Target:
+    """Build the Target once the rule `decider` has decided: add how fast to leave, and when the rule ends.
+
+    `up` says whether the machine is wanted, and `why` is the rule's sentence for people.
+    """
     override = _override(facts) if decider is Decider.OVERRIDE else None
     # The kill switch and a reclaim make a removal urgent, whichever step decides.
     machine = facts.obs.machine

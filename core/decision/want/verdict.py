@@ -66,12 +66,16 @@ class Verdict:
 
     @property
     def resolved(self) -> bool:
-        """Whether the provider could be read."""
+        """Whether the provider has a usable answer, active or inactive."""
         return self.active is not None
 
 
 def verdict_of(provider: "Known[ProviderView]", reference: ScheduleReference | None) -> Verdict:
-    """Read a provider's answer by the contract in docs/api.md."""
+    """Read a provider's answer by the contract in docs/api.md.
+
+    A provider that is missing, unreadable, not Ready or stale gives a verdict without an answer, which says
+    why. `reference` is `spec.schedule`; None if that is missing or invalid.
+    """
     if reference is None:
         return _no_answer(reasons.PROVIDER_NOT_FOUND, messages.NO_REFERENCE)
     name = reference.label
@@ -85,10 +89,16 @@ def verdict_of(provider: "Known[ProviderView]", reference: ScheduleReference | N
 
 
 def _no_answer(reason: str, message: str, stale_since: datetime | None = None) -> Verdict:
+    """Return the verdict for a provider without a usable answer, with the reason for the condition."""
     return Verdict(active=None, reason=reason, message=message, stale_since=stale_since)
 
 
 def _of_status(provider: ProviderView, name: str) -> Verdict:
+    """Return the verdict from the status of a provider that exists. `name` names it in messages.
+
+    The answer counts only if `status.active` is a boolean, no condition Ready denies it, and it is not about
+    an older spec.
+    """
     status = provider.status or {}
     active = status.get("active")
     fault = _not_ready(status)
@@ -242,6 +252,9 @@ def _changes(
     """Return the times of the provider's last three unannounced changes of its answer.
 
     An edit of the provider or an announced change restarts the count.
+
+    They show whether the answer flaps. `name` is the present provider, and `due` the time for which it
+    announced a change.
     """
     edited = stored.generation not in (None, verdict.generation) or stored.held_from not in (None, name)
     if edited and stored.ignored_answer is not None:
@@ -281,7 +294,10 @@ def _unsteady(
     name: str | None,
     window: timedelta,
 ) -> SpotScheduleStatus:
-    """Return `status.spotSchedule` for a flapping answer: it can end a loan, but not begin one (ADR/0034)."""
+    """Return `status.spotSchedule` for a flapping answer: it can end a loan, but not begin one (ADR/0034).
+
+    `changes` has the times of the recent changes. The provider's real answer is kept in `ignoredAnswer`.
+    """
     active = stored.active and verdict.active
     minutes = round(window.total_seconds() / 60)
     return attrs.evolve(
@@ -297,7 +313,10 @@ def _unsteady(
 
 
 def steady_at(spot: SpotScheduleStatus, window: timedelta) -> datetime | None:
-    """Return when an ignored answer will count again, if it does not change; None if no answer is ignored."""
+    """Return when a flapping provider's answer will count again, if it does not change until then.
+
+    The machine is requeued at that time. Return None if no answer is being ignored.
+    """
     return None if spot.ignored_answer is None or not spot.changed_at else later(spot.changed_at[-1], window)
 
 

@@ -90,6 +90,9 @@ def delete_machine(
     """Return the plan that deletes the Machine. Cluster API then deletes infrastructure, bootstrap and Node.
 
     If the API server keeps refusing that, the removal is overdue.
+
+    The Machine is first annotated, so that Cluster API does not drain it. `why` and `reason` go into status,
+    and the actions `after` follow the deletion.
     """
     delete = required(Delete(role=Role.MACHINE, target=reference(capi)))
     text = messages.deleting_machine(capi.metadata.name, why)
@@ -113,7 +116,10 @@ def unreadable(context: CapiContext, shutdown: Shutdown, unknown: Unknown) -> Pl
 
 
 def until_gone(context: CapiContext, shutdown: Shutdown) -> Plan:
-    """Wait for the deletion of the Machine. Then delete what Cluster API left, in its order."""
+    """Wait for the deletion of the Machine. Then delete what Cluster API left, in its order.
+
+    Once nothing is left, return the plan that ends the removal.
+    """
     capi = value_of(context.capi)
     if capi is not None:
         wake = best_effort(*unpause(context, capi))

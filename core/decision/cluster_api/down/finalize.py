@@ -25,7 +25,11 @@ from fivespot.core.names import ORPHAN
 
 
 def finish(context: CapiContext) -> Plan:
-    """Return the plan for an unwanted machine of which no object was found."""
+    """Return the plan for an unwanted machine of which no object was found.
+
+    Once live reads confirm that, the plan clears the references in status, and turns a reclaim into a hold.
+    It also removes a Node that is left behind, and the finalizer of a deleted ScheduledMachine.
+    """
     settled = settle(context)
     confirm = (*_unconfirmed(context), *settled.confirm)
     if confirm:
@@ -122,7 +126,11 @@ def _unreadable_node(context: CapiContext, settled: Settlement) -> str:
 
 
 def _unconfirmed(context: CapiContext) -> tuple[Part, ...]:
-    """Return the parts that need a live read to confirm that they are gone."""
+    """Return the parts that need a live read to confirm that they are gone.
+
+    A lagging cache must not clear references, begin a hold or remove the finalizer. A machine that was
+    already out needs no such reads, except one of its Machine when the kill switch is new.
+    """
     status = context.status
     recorded = status.machine_ref or status.bootstrap_ref or status.infrastructure_ref or status.shutdown
     if not recorded and not reclaims.in_progress(status.reclaim) and not awaits_finalizer(context):
@@ -133,7 +141,11 @@ def _unconfirmed(context: CapiContext) -> tuple[Part, ...]:
 
 
 def _clear_request(context: CapiContext) -> Group | None:
-    """Remove the request from the Node once the hold is stored, or right before the object is deleted."""
+    """Return the group that removes the handled reclaim request from a Node that is left behind; else None.
+
+    It waits until the hold is stored, or until the ScheduledMachine is about to be deleted: before that, the
+    request must not be lost.
+    """
     record = context.status.reclaim
     if record is None or record.node is None:
         return None

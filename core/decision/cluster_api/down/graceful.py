@@ -98,7 +98,10 @@ def _cluster_gone(context: CapiContext, shutdown: Shutdown, capi: CapiMachineVie
 
 
 def _no_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
-    """Delete the Machine without a drain if a live read shows that it has no Node."""
+    """Delete the Machine without a drain if a live read shows that it has no Node.
+
+    If only the cache lacks the Node, request that read first. Return None if this step does not apply.
+    """
     if gone(context.node):
         return delete_machine(context, shutdown, capi, messages.NO_NODE_TO_DRAIN, reasons.GRACE_PERIOD_ACTIVE)
     # If only Cluster API has found a Node, we read another cluster, or our cache is incomplete.

@@ -36,7 +36,11 @@ from fivespot.core.instant import later
 
 
 def plan_down(context: CapiContext) -> Plan:
-    """Return the plan for a machine that should not exist."""
+    """Return the plan for a machine that should not exist.
+
+    It begins or continues the removal, or reports that nothing is left. A deletion with `--cascade=orphan`
+    leaves the CAPI Machine running instead.
+    """
     if machine_stays(context):
         return leave_machine(context)
     if context.nothing_exists:
@@ -51,6 +55,8 @@ def plan_replacement(context: CapiContext, kept: Plan) -> Plan:
     """Return the plan for the next step of removing a wanted Machine gracefully, in order to replace it.
 
     The replacement has its own drain: a stored removal with another cause is ignored.
+
+    `kept` is the plan that asked for the replacement. It supplies the message and the count of attempts.
     """
     stored = context.status.shutdown
     stored = stored if stored is not None and stored.cause == REPLACEMENT else None
@@ -118,7 +124,11 @@ def _store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
 
 
 def _store_removal(context: CapiContext, shutdown: Shutdown) -> Plan | None:
-    """Return the plan that only stores a new or changed `status.shutdown`; None if it is stored already."""
+    """Return the plan that only stores a new or changed `status.shutdown`; None if it is stored already.
+
+    The steps that cannot be undone come in a later reconcile. So status always says why a Machine was
+    deleted, even after a crash.
+    """
     if context.status.shutdown is not None and not must_be_stored(context.status.shutdown, shutdown):
         return None
     if shutdown.started_at is None and shutdown.manner is Manner.GRACEFUL:
@@ -146,7 +156,11 @@ def _drain(context: CapiContext, shutdown: Shutdown) -> Plan:
 
 
 def _with_reclaim(context: CapiContext, plan: Plan) -> Plan:
-    """Extend the plan to record the requested reclaim."""
+    """Extend a plan, so that it stores a new reclaim request in `status.reclaim`, and emits its Events.
+
+    The record also lists the pods that a reclaim cannot stop. Without a request or a Node, the plan is
+    unchanged.
+    """
     request = context.facts.requested
     node = value_of(context.node)
     if request is None or node is None or plan.confirm:

@@ -64,7 +64,11 @@ class Settlement:
 
     @property
     def condition(self) -> ConditionState | None:
-        """The condition NodeRemoved."""
+        """The condition NodeRemoved for a Node that may be left without its Machine.
+
+        It is Unknown while that Node is drained, False if nothing proves that the Node is ours, and else
+        None.
+        """
         if self.draining:
             return ConditionState("Unknown", reasons.NODE_RETURNED, self.message)
         return ConditionState("False", reasons.NODE_RETURNED, self.doubt) if self.doubt else None
@@ -141,7 +145,10 @@ def is_left_behind(context: CapiContext, node: NodeView) -> bool:
 
 
 def _doubt(context: CapiContext, last: LastNode, node: NodeView) -> str:
-    """Return a message if the Node may be orphaned: it is on the recorded host, and names no machine."""
+    """Return a message if the Node may be orphaned: it is on the recorded host, and names no machine.
+
+    The controller deletes no Node without proof, so the message asks a person. Otherwise the result is empty.
+    """
     same_host = node.name == last.name and last.system_uuid and node.system_uuid == last.system_uuid
     if not same_host or context.obs.last_node_claimed or machine_named_by(node):
         return ""
@@ -165,7 +172,11 @@ def _next_step(context: CapiContext, last: LastNode, node: NodeView) -> Settleme
 
 
 def _returned(context: CapiContext, last: LastNode, node: NodeView) -> Settlement:
-    """Return the next step for an orphaned Node that came back: cordon it, record it, then drain it."""
+    """Return the next step for an orphaned Node that came back: cordon it, record it, then drain it.
+
+    Status records the Node before any pod is evicted. If our cordon's mark is gone from a recorded Node, a
+    user has taken it over, and it is left alone.
+    """
     mark = cordoned_by_us(context, node)
     ref = _recorded_node(context)
     known = ref is not None and ref.uid == node.uid

@@ -16,7 +16,11 @@ from fivespot.core.decision.plan import Plan, ask, best_effort
 
 
 def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
-    """Extend a plan by a cordon for each stray Node that it does not cordon or delete already."""
+    """Extend a plan by a cordon for each stray Node that it does not cordon or delete already.
+
+    A stray Node names this machine, but is not the Node of its wanted, healthy Machine. A host whose kubelet
+    was never uninstalled registers one at each boot, and it must take no pods.
+    """
     if not context.obs.unclaimed_nodes or context.paused_by is not None or Role.MACHINE in context.foreign:
         return plan
     actions = actions_in(plan.groups)

@@ -46,7 +46,11 @@ def await_deletion(context: CapiContext, plan: Plan) -> Plan:
 
 
 def _unblock(context: CapiContext, plan: Plan, host: DependentView, access: HostAccess) -> Plan:
-    """Extend a plan by the patch that lets the deletion of a RemoteMachine finish, if a safe one exists."""
+    """Extend a plan by the patch that lets the deletion of a RemoteMachine finish, if a safe one exists.
+
+    If k0smotron never ran anything on the host, the patch removes its finalizer. Otherwise it sets a
+    corrected SSH Secret, so that k0smotron can clean up. `host` is the RemoteMachine.
+    """
     if access.pooled:
         if context.obs.pooled_host is None:
             return ask(Part.POOLED_HOST)

@@ -39,7 +39,10 @@ _REFUSALS: Final = (reasons.MACHINE_CREATION_FAILED, reasons.PERMISSION_DENIED, 
 
 
 def _pending(context: CapiContext, reason: str, message: str, **more: Any) -> Plan:
-    """Return a plan for a machine that does not exist yet."""
+    """Return a plan without actions for a wanted machine that does not exist yet. Its phase is Pending.
+
+    It keeps what status knows of earlier Machines. `more` replaces fields of the plan, such as its actions.
+    """
     plan = Plan(
         state=Existence.JOINING,
         reason=reason,
@@ -103,6 +106,7 @@ def _previous_machine(context: CapiContext) -> Plan | None:
 
 
 def _waiting_for(context: CapiContext, what: str, *groups: Group) -> Plan:
+    """Return the plan that delays a create until `what`, an object of the previous Machine, is deleted."""
     text = messages.waiting_for_deletion(f"the previous {what}")
     return await_deletion(
         context, _pending(context, reasons.WAITING_FOR_PREVIOUS, text, groups=groups_of(*groups))
@@ -123,7 +127,11 @@ def _is_left_over(context: CapiContext, role: Role, view: DependentView) -> bool
 
 
 def _shutdown_is_over(context: CapiContext) -> Plan | None:
-    """Create the machine again, if it is wanted when its removal has finished."""
+    """Clear a finished removal from status if the machine is wanted again; else return None.
+
+    A later reconcile creates the machine. If the drain had timed out, the plan also goes on removing a Node
+    that was left behind.
+    """
     if context.status.shutdown is None or not context.nothing_exists:
         return None
     plan = _clear_missing(context, messages.CREATING_AGAIN, ())
@@ -136,7 +144,11 @@ def _shutdown_is_over(context: CapiContext) -> Plan | None:
 
 
 def _vanished(context: CapiContext) -> Plan | None:
-    """Create the machine again, if the Machine in status is gone and no removal deleted it."""
+    """Clear a Machine from status that is gone without a removal; None if status records no Machine.
+
+    A later reconcile creates a new one. An Event reports the loss, unless we deleted the Machine to replace
+    it.
+    """
     if (recorded := context.status.machine_ref) is None:
         return None
     stored = context.status.provisioning
@@ -253,6 +265,7 @@ def _waits_for_host(context: CapiContext) -> Plan | None:
 
 
 def _waits_for_slot(context: CapiContext) -> Plan | None:
+    """Return a plan that waits while `--max-provisioning` lets no more machines join; else None."""
     if context.obs.slot is Slot.GRANTED:
         return None
     return _pending(context, reasons.WAITING_FOR_SLOT, messages.WAITING_FOR_PROVISIONING_SLOT)
@@ -291,7 +304,10 @@ def _create(context: CapiContext) -> Plan | None:
 
 
 def _next_attempt(context: CapiContext) -> Provisioning | None:
-    """Return the new `status.provisioning`, which keeps only the count of replaced Machines."""
+    """Return the new `status.provisioning`, which keeps only the count of replaced Machines.
+
+    The count makes the wait before each further replacement longer.
+    """
     stored = context.status.provisioning
     return Provisioning(attempt=stored.attempt) if stored is not None and stored.attempt else None
 

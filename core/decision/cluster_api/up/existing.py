@@ -30,7 +30,12 @@ def keep_machine(
     message: str,
     wakes: tuple[datetime, ...] = (),
 ) -> Plan:
-    """Return the plan that keeps a running Machine up to date."""
+    """Return the plan that keeps a running Machine up to date.
+
+    It updates the Machine's labels and annotations, clears a reclaim request that was meant for the previous
+    Machine, and records the Node. `state`, `reason` and `message` go into status; the state None keeps the
+    phase. `wakes` are times to requeue.
+    """
     ready = node is not None and node.ready
     # `stray_nodes.py` cordons a Node that a failed installation has registered.
     stray = context.joined is not None and not context.joined.provider_id and bool(failure_of(context, capi))

@@ -20,7 +20,11 @@ from fivespot.core.instant import later
 
 
 def plan_up(context: CapiContext) -> Plan:
-    """Return the plan for a machine that should exist."""
+    """Return the plan for a machine that should exist.
+
+    It asks a table of steps in order, and the first plan decides. One table creates a missing Machine; the
+    other keeps or replaces a running one.
+    """
     if (capi := context.running) is None:
         return next(plan for row in WITHOUT_MACHINE if (plan := row(context)) is not None)
     return next(plan for row in _WITH_MACHINE if (plan := row(context, capi)) is not None)
@@ -81,6 +85,7 @@ def _provisioning(context: CapiContext, capi: CapiMachineView) -> Plan:
 
 
 def _node_not_found(context: CapiContext, capi: CapiMachineView, state: Existence) -> Plan:
+    """Return the plan that keeps the Machine, and reports that its Node is missing from the child cluster."""
     recorded = context.status.node_ref
     name = capi.node_name or (recorded.name if recorded is not None else "")
     text = messages.node_not_in_cluster(capi.metadata.name, name)

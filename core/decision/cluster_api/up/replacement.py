@@ -93,7 +93,10 @@ def replace_failed(context: CapiContext, capi: CapiMachineView) -> Plan | None:
 
 
 def _may_have_joined(context: CapiContext, capi: CapiMachineView) -> bool:
-    """Whether the Machine's host has, or may have, registered a Node for this Machine."""
+    """Whether the Machine's host has, or may have, registered a Node for this Machine.
+
+    Such a host may run pods, so an edit of the spec or a provider's failure does not replace its Machine.
+    """
     created = capi.metadata.created_at or context.now
     stalled = context.now >= later(created, context.policy.stalled_after)
     if not capi.provider_id and not capi.node_name and (stalled or failure_of(context, capi)):
@@ -111,6 +114,7 @@ def _keep(
     message: str,
     state: Existence = Existence.JOINING,
 ) -> Plan:
+    """Return the plan that keeps the Machine, and reports why it fails or is about to be replaced."""
     return keep_machine(context, capi, value_of(context.node), state, reason, message)
 
 
