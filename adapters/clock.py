@@ -24,7 +24,11 @@ class SystemClock:
         return time.monotonic()
 
     async def sleep_until(self, when: datetime | float) -> None:
-        """Sleep until `now()` or `monotonic()` has reached `when`."""
+        """Sleep until `now()` or `monotonic()` has reached `when`.
+
+        It sleeps in slices, because timers stop during a suspend, and do not notice when the wall clock is
+        set.
+        """
         # No event says that a clock was set.
         while (left := seconds_until(self, when)) > 0:  # noqa: ASYNC110
             await asyncio.sleep(min(left, SLICE))
@@ -55,13 +59,20 @@ class ClockRollback:
         """The latest start of monotonic time. It changes only when the wall clock is set."""
 
     def now(self) -> datetime:
-        """Return the current instant, and remember it."""
+        """Return the current instant, and remember the wall clock's offset from monotonic time.
+
+        `happened` compares with the largest such offset, to notice that the wall clock was set back.
+        """
         now, start = self._read()
         self._latest = start if self._latest is None else max(self._latest, start)
         return now
 
     async def happened(self) -> None:
-        """Wait until the clock is set back after a call of `now`. This is noticed within SLICE seconds."""
+        """Wait until the clock is set back after a call of `now`. This is noticed within SLICE seconds.
+
+        The caller then computes again what it has derived from earlier readings. A difference below STEERING
+        is ignored.
+        """
         while self._latest is None or self._latest - (start := self._read()[1]) < STEERING:
             await self._clock.sleep_until(self._clock.monotonic() + SLICE)
         self._latest = start

@@ -15,7 +15,7 @@ _TOOLS: Final = {
 
 
 def how_to_install(extra: str) -> str:
-    """Return the advice for a missing extra.
+    """Return the advice to install a missing extra, with the command for pip, pipx or uv, whichever is used.
 
     The command also names the installed extras, because uv removes the extras that are not named.
     """

@@ -13,18 +13,22 @@ class _WholeWords(click.HelpFormatter):
     """Hides each hyphen from click's wrapping, which has no option for this."""
 
     def write(self, string: str) -> None:
+        """Write text that click has wrapped, with plain hyphens in place of the non-breaking ones."""
         super().write(string.replace(_JOINED, "-"))
 
     def write_usage(self, prog: str, args: str = "", prefix: str | None = None) -> None:
+        """Write the usage line with non-breaking hyphens, so that click does not split `--dry-run`."""
         super().write_usage(prog, args.replace("-", _JOINED), prefix)
 
     def write_text(self, text: str) -> None:
+        """Write a paragraph with non-breaking hyphens, so that click does not split `--dry-run`."""
         super().write_text(text.replace("-", _JOINED))
 
     def write_dl(self, rows: Iterable[tuple[str, str]], col_max: int = 30, col_spacing: int = 2) -> None:
+        """Write a list of options or commands with non-breaking hyphens, so that click splits no word."""
         super().write_dl([(term, text.replace("-", _JOINED)) for term, text in rows], col_max, col_spacing)
 
 
 def keep_words_whole() -> None:
-    """Use this formatter for the help of every command in this process."""
+    """Make the help of every command in this process keep words such as `--dry-run` on one line."""
     click.Context.formatter_class = _WholeWords

@@ -16,12 +16,21 @@ class _Escaping:
     encoding = "utf-8"
 
     def __init__(self, stream: TextIO, before_write: Callable[[TextIO], None]) -> None:
+        """Wrap a text stream, so that no terminal obeys control characters in what is written to it.
+
+        `before_write` runs before each write, for example to clear a spinner. `layout` and `style` can be
+        replaced to fold lines and to add colours; at first they change nothing.
+        """
         self._before_write = before_write
         self.stream = stream
         self.layout: Callable[[str], str] = str
         self.style: Callable[[str], str] = str
 
     def write(self, text: str) -> int:
+        """Write a text with its control characters escaped, then laid out and coloured.
+
+        Return the length of the original text, as callers of a stream expect.
+        """
         shown = self.layout(escape_controls(text))
         if shown:
             self._before_write(self.stream)
@@ -38,7 +47,11 @@ class _Escaping:
 
 @contextlib.contextmanager
 def escaped_streams(before_write: Callable[[TextIO], None] = lambda _: None) -> Iterator[None]:
-    """Escape the control characters in standard output and standard error during the block."""
+    """Escape the control characters in standard output and standard error during the block.
+
+    So no text from a cluster or a file can control the terminal. `before_write` runs before each write, for
+    example to clear a spinner.
+    """
     before = sys.stdout, sys.stderr
     # A stream is None if the shell has closed it.
     sys.stdout, sys.stderr = (stream and _Escaping(stream, before_write) for stream in before)
@@ -49,12 +62,18 @@ def escaped_streams(before_write: Callable[[TextIO], None] = lambda _: None) -> 
 
 
 def drop_output() -> None:
-    """Redirect standard output to /dev/null, so that Python's flush at exit does not fail again."""
+    """Redirect standard output to /dev/null, so that Python's flush at exit does not fail again.
+
+    Call this after a write has failed, for example because the reader of a pipe has ended.
+    """
     os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
 
 
 def lay_out(stream: Any, layout: Callable[[str], str]) -> None:
-    """Apply `layout` to each text for a stream of `escaped_streams`, until the end of that block."""
+    """Apply `layout` to each text for a stream of `escaped_streams`, until the end of that block.
+
+    A layout rearranges the text, for example by folding long lines. Any other stream is left as it is.
+    """
     if isinstance(stream, _Escaping):
         stream.layout = layout
 

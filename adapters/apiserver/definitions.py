@@ -23,12 +23,12 @@ def defined(world: ApiWorld, target: ApiTarget, crd: Object) -> None:
 
 
 def redefined(world: ApiWorld, crd: Object) -> None:
-    """Serve a changed definition. Its watches end, as on the real server, which rebuilds the handler."""
+    """Serve a changed CRD. The watches of its kind end, as on the real server, which rebuilds the handler."""
     world.kinds.serve(crd)
     world.unserved(kind_of(crd).label)
 
 
 def undefined(world: ApiWorld, name: str) -> None:
-    """Stop serving a custom kind, and end its watches."""
+    """Stop serving the kind of a removed CRD, and end its watches. `name` is `plural.group`."""
     world.kinds.drop(name)
     world.unserved(name)

@@ -16,14 +16,22 @@ _POLICIES = {"Foreground": "foregroundDeletion", "Orphan": "orphan", "Background
 
 
 def delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
-    """DELETE: return the marked object or the removed pod. For other removed objects, return a Status."""
+    """DELETE: return the marked object or the removed pod. For other removed objects, return a Status.
+
+    This also removes each terminating namespace or CRD that is now empty.
+    """
     response = _delete(world, target, options)
     settle(world)
     return response
 
 
 def _delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
-    """Remove an object, or only mark it as deleted if it has finalizers or a grace period."""
+    """Remove an object, or only mark it as deleted if it has finalizers or a grace period.
+
+    A repeated deletion can only shorten the grace period. A namespace or CRD is marked, and its objects are
+    deleted. The finalizer of a propagation policy is added and processed at once, because this server has no
+    garbage collector.
+    """
     transient = _finalizer(options)
     item = world.current(target)
     _preconditions(target, item, options.get("preconditions") or {})
@@ -57,7 +65,10 @@ def _delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
 
 
 def _finalizer(options: Object) -> str:
-    """Return the finalizer that implements the propagation policy, or an empty text."""
+    """Return the finalizer that implements the propagation policy, or an empty text.
+
+    Raise Refused for invalid DeleteOptions, and NotUnderstood for options that this server does not support.
+    """
     if unknown := set(options) - _OPTIONS:
         raise NotUnderstood(f"deletion with {unknown}")
     if (named := options.get("kind") or "DeleteOptions") != "DeleteOptions":
@@ -71,7 +82,11 @@ def _finalizer(options: Object) -> str:
 
 
 def settle(world: ApiWorld) -> None:
-    """Remove the namespaces and definitions in deletion that have no objects or other finalizers left."""
+    """Remove the terminating namespaces and CRDs that have no objects or other finalizers left.
+
+    It runs after each deletion and update, in place of the real cluster's controllers. `world.ending` lists
+    the terminating ones.
+    """
     for label, key in list(world.ending):
         item = world.store.get(label, key)
         crd = label == CRD.label
@@ -87,7 +102,7 @@ def settle(world: ApiWorld) -> None:
 
 
 def _empty(world: ApiWorld, target: ApiTarget, item: Object) -> Object:
-    """Mark a namespace or a definition as deleted, and delete all objects in it."""
+    """Mark a namespace or a CRD as terminating, delete all objects in it, and return the marked object."""
     if item["metadata"].get("deletionTimestamp"):
         return item
     crd = target.kind is CRD
@@ -107,11 +122,16 @@ def _empty(world: ApiWorld, target: ApiTarget, item: Object) -> Object:
 
 
 def _belongs(content: ApiTarget, name: str, *, crd: bool) -> bool:
+    """Whether an object is in the namespace `name`; with `crd`, whether the CRD `name` defines its kind."""
     return content.kind.label == name if crd else content.kind.namespaced and content.namespace == name
 
 
 def _grace(target: ApiTarget, item: Object, info: int | None) -> int:
-    """Return the grace period in seconds; 0 for everything but pods."""
+    """Return the grace period of a deletion in seconds; 0 for everything but pods.
+
+    `info` is the request's `gracePeriodSeconds`; None takes the pod's own. A pod that has ended or has no
+    Node gets 0, because no kubelet has to stop it.
+    """
     if target.kind is not POD:
         return 0
     spec = item["spec"]
@@ -175,6 +195,7 @@ def _collected(world: ApiWorld, target: ApiTarget, stored: Object, finalizer: st
 
 
 def _success(target: ApiTarget, item: Object) -> Object:
+    """Return the Status with which the server confirms that it has removed `item`."""
     kind = target.kind
     about = details(target.name, kind.group, kind.plural, uid=item["metadata"]["uid"])
     return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "details": about}

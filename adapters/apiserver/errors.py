@@ -23,6 +23,7 @@ class Refused(Exception):  # noqa: N818 - the server refuses a request; this is 
         headers: Mapping[str, str] | None = None,
         metadata: Object | None = None,
     ) -> None:
+        """Build the failure Status of a response. `code` and `headers` are those of the HTTP response."""
         super().__init__(code, reason, message)
         self.code = code
         self.headers = dict(headers or {})
@@ -58,12 +59,12 @@ def details(name: str, group: str, kind: str, **more: Any) -> Object:
 
 
 def bad_request(message: str) -> Refused:
-    """The request cannot be read."""
+    """Return the 400 error for a request that cannot be read."""
     return Refused(400, "BadRequest", message)
 
 
 def unauthorized() -> Refused:
-    """The server does not know the token."""
+    """Return the 401 error for a request without a known bearer token."""
     return Refused(401, "Unauthorized", "Unauthorized")
 
 
@@ -74,7 +75,10 @@ def not_found(group: str, plural: str, name: str) -> Refused:
 
 
 def no_such_path() -> Refused:
-    """The path is in a built-in API group, but names no served kind. Other unknown paths raise NotServed."""
+    """Return the 404 Status for a path in a built-in API group that names no served kind.
+
+    Other unknown paths raise NotServed, which is a 404 in plain text.
+    """
     return Refused(404, "NotFound", "the server could not find the requested resource", {})
 
 
@@ -85,17 +89,21 @@ def method_not_allowed() -> Refused:
 
 
 def unrecognized(kind: str, why: str) -> Refused:
-    """The body is not an object of the path's kind."""
+    """Return the 400 error for a body that is not an object of the path's kind."""
     return bad_request(f"the object provided is unrecognized (must be of type {kind}): {why}")
 
 
 def patch_makes_no_object(why: str) -> Refused:
-    """The result of a patch is not a valid object of the kind."""
+    """Return the 422 error for a patch whose result is not a valid object of the kind."""
     return invalid("", "", "", ("FieldValueInvalid", "patch", f'Invalid value: "...": {why}'))
 
 
 def precondition_failed(group: str, plural: str, where: str, wanted: str, stored: str) -> Refused:
-    """The stored object has another uid, or there is none. The message is that of the storage layer."""
+    """Return the 409 error for an update whose uid, `wanted`, is not that of the stored object.
+
+    `stored` is empty if there is no object. The message is that of the real storage layer, so it names
+    `where`, the object's key in etcd.
+    """
     why = f"Precondition failed: UID in precondition: {wanted}, UID in object meta: {stored}"
     name = where.rpartition("/")[2]
     said = (
@@ -125,12 +133,15 @@ def forbidden(group: str, plural: str, name: str, why: str, causes: Sequence[Cau
 
 
 def expired(message: str, continue_token: str = "") -> Refused:
-    """The version is too old. With `continue_token`, the client can continue a list."""
+    """Return the 410 error for a resourceVersion that is too old.
+
+    With `continue_token`, the client can continue a list.
+    """
     return Refused(410, "Expired", message, metadata={"continue": continue_token} if continue_token else None)
 
 
 def too_old(version: int, oldest: int) -> Refused:
-    """A watch cannot begin at this version any more."""
+    """Return the 410 error for a watch from `version`, when the history begins only at `oldest`."""
     return expired(f"too old resource version: {version} ({oldest})")
 
 
@@ -167,6 +178,7 @@ def budget_refused(message: str, retry_after: int = 0) -> Refused:
 
 
 def _causes(causes: Sequence[Cause]) -> list[Object]:
+    """Return (reason, field, message) tuples as the entries of a Status' `details.causes`."""
     return [
         {"reason": reason, "message": message, **({"field": field} if field else {})}
         for reason, field, message in causes

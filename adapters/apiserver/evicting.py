@@ -57,7 +57,10 @@ def is_ready(item: Object) -> bool:
 
 
 def _harmless(pod: Object, budget: Object) -> bool:
-    """Whether the pod is evicted without using the budget: it is not ready, and the budget permits that."""
+    """Whether the pod can be evicted without using the disruption budget.
+
+    That is so for a pod that is not Ready, if the budget has enough healthy pods or the policy `AlwaysAllow`.
+    """
     if is_ready(pod):
         return False
     status = budget["status"]
@@ -66,7 +69,10 @@ def _harmless(pod: Object, budget: Object) -> bool:
 
 
 def _take(world: ApiWorld, target: ApiTarget, key: Key, budget: Object) -> None:
-    """Use up one allowed disruption of the budget, or refuse the eviction."""
+    """Use up one allowed disruption of the budget, or refuse the eviction.
+
+    `target` is the pod, and `key` is the budget's namespace and name.
+    """
     status = budget["status"]
     name = key[1]
     if status.get("observedGeneration", 0) < budget["metadata"]["generation"]:

@@ -28,17 +28,23 @@ class RequestHandler:
     """
 
     def __init__(self, now: Callable[[], datetime]) -> None:
+        """Start with an empty cluster whose timestamps come from `now`.
+
+        Until `tokens` maps bearer tokens to users, each request counts as the administrator's.
+        """
         self.world = ApiWorld(now)
         self.tokens: dict[str, str] | None = None
         self._streams: set[Stream] = set()
         self.world.unserved = self._end_streams
 
     def _end_streams(self, label: str) -> None:
+        """End the open watches of the resource `label` (`plural.group`), whose CRD has changed or is gone."""
         for stream in self._streams:
             if stream.target.kind.label == label:
                 stream.end()
 
     async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
+        """Return the response to any HTTP request; 501 if it is not supported, or if the server fails."""
         try:
             return await self._answer(request)
         except ConnectionError:
@@ -54,6 +60,7 @@ class RequestHandler:
         _LOG.warning("answered 501 Not Implemented: %s", problem, exc_info=None if known else problem)
 
     async def _answer(self, request: web.BaseRequest) -> web.StreamResponse:
+        """Parse an HTTP request into its user, verb, resource and content, and return the response."""
         body = await request.read()
         names = list(request.query)
         if len(set(names)) != len(names):
@@ -71,7 +78,10 @@ class RequestHandler:
     async def _respond(
         self, request: web.BaseRequest, user: str | None, what: RequestInfo, content: Content
     ) -> web.StreamResponse:
-        """Return the response. The tests override this to log and refuse requests, and to inject faults."""
+        """Perform a parsed request, and return the response. `user` is None for an unknown token.
+
+        The tests override this to log and refuse requests, and to inject faults.
+        """
         try:
             if user is None:
                 raise unauthorized()
@@ -95,6 +105,7 @@ class RequestHandler:
         return Stream(self.world, target, what, content)
 
     async def _follow(self, request: web.BaseRequest, stream: Stream) -> web.StreamResponse:
+        """Run a watch until it ends. It is registered meanwhile, so that a change of its CRD can end it."""
         self._streams.add(stream)
         try:
             return await stream.run(request)
@@ -102,6 +113,10 @@ class RequestHandler:
             self._streams.discard(stream)
 
     def _user(self, request: web.BaseRequest) -> str | None:
+        """Return the user of the request's bearer token; None if it has no known token.
+
+        A server without `tokens` takes every request for the administrator's.
+        """
         if self.tokens is None:
             return ADMIN
         scheme, _, token = request.headers.get("Authorization", "").partition(" ")

@@ -58,7 +58,7 @@ class ApiKind:
 
     @property
     def label(self) -> str:
-        """Where the objects are stored: `plural.group`, or the plural in the core group."""
+        """The name under which the store has the objects: `plural.group`, or the plural in the core group."""
         return self.stored_as or label(self.group, self.plural)
 
     def api_version(self, version: str) -> str:
@@ -75,6 +75,11 @@ _SPECIFIED = frozenset({"spec", "status"})
 def _built_in(
     group: str, plural: str, kind: str, *fields: str, namespaced: bool = True, **more: Any
 ) -> ApiKind:
+    """Describe a built-in kind such as Pod, and add the merge keys and field selectors that all kinds have.
+
+    `fields` are its top-level fields except apiVersion, kind and metadata. `more` has other attributes of
+    ApiKind.
+    """
     merging = {**_META, **more.pop("merging", {})}
     names = {"metadata.name", *(["metadata.namespace"] if namespaced else []), *more.pop("selectable", ())}
     return ApiKind(
@@ -239,7 +244,7 @@ class Kinds:
 
 
 def kind_of(crd: Object) -> ApiKind:
-    """Return the kind of a definition. Raise NotUnderstood if it uses a feature that the server lacks."""
+    """Return the kind that a CRD defines. Raise NotUnderstood if it uses a feature that the server lacks."""
     spec = crd["spec"]
     names = crd["spec"]["names"]
     if (strategy := (spec.get("conversion") or {}).get("strategy", "None")) != "None":

@@ -12,7 +12,11 @@ from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld, shown
 
 
 def page(world: ApiWorld, target: ApiTarget, query: Mapping[str, str]) -> Object:
-    """Return one page of a list, or the whole list if the query has no limit."""
+    """Return one page of a list, or the whole list if the query has no limit.
+
+    The store keeps the objects as they were at the first page, so that all pages show the same
+    resourceVersion. If it has dropped them, the continue token is refused as expired.
+    """
     if query.get("resourceVersion", "0") != "0":
         raise NotUnderstood("a list at a version")
     kind = target.kind
@@ -61,6 +65,7 @@ def page(world: ApiWorld, target: ApiTarget, query: Mapping[str, str]) -> Object
 
 
 def _listed(target: ApiTarget, item: Object) -> Object:
+    """Return a stored object as an item of a list response."""
     item = shown(target, item)
     if target.kind.custom:
         return item
@@ -69,6 +74,7 @@ def _listed(target: ApiTarget, item: Object) -> Object:
 
 
 def _write(start: Key, version: int) -> str:
+    """Encode a continue token: the key at which the list goes on, and its resourceVersion (-1: latest)."""
     token = {"v": "meta.k8s.io/v1", "rv": version, "start": "/".join(start)}
     return base64.urlsafe_b64encode(json.dumps(token).encode()).decode().rstrip("=")
 

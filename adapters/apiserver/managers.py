@@ -10,7 +10,11 @@ RECORDED = ("scheduledmachines", "nodes")
 
 
 def with_manager(old: Object, new: Object, manager: str, time: str) -> Object:
-    """Return `new` with the managedFields after a write that has replaced `old`."""
+    """Return `new` with the managedFields after a write that has replaced `old`.
+
+    As on a real server, `manager` takes the fields that it has changed from the other managers, and gets
+    `time`. Only annotations and the top-level fields of spec are recorded.
+    """
     before = _fields(old)
     after = _fields(new)
     changed = {path for path, value in after.items() if before.get(path) != value}
@@ -41,6 +45,7 @@ def _fields(item: Object) -> dict[tuple[str, ...], object]:
 
 
 def _paths(tree: Object) -> set[tuple[str, ...]]:
+    """Return the path to each leaf of a `fieldsV1` tree. This is the inverse of `_tree`."""
     return {(key, *rest) for key, below in tree.items() for rest in _paths(below) or [()]}
 
 

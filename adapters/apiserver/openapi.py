@@ -13,14 +13,14 @@ V2_DOCUMENT: Final = b"\n\x032.0"
 
 
 def index(kinds: Kinds) -> Object:
-    """Return the list of documents: one for each version of each group."""
+    """Return the index at /openapi/v3, which links one OpenAPI document for each version of each group."""
     versions = {("", "v1")} | {(group, name) for group, names in kinds.groups().items() for name in names}
     paths = (_path(group, version) for group, version in sorted(versions))
     return {"paths": {path: {"serverRelativeURL": f"/openapi/v3/{path}"} for path in paths}}
 
 
 def document(kinds: Kinds, group: str, version: str) -> Object:
-    """Return the document of one version of a group. Raise NotServed if that is not served."""
+    """Return the OpenAPI document of one version of a group. Raise NotServed if that is not served."""
     served = kinds.in_version(group, version)
     if not served:
         raise NotServed
@@ -37,10 +37,15 @@ def _path(group: str, version: str) -> str:
 
 
 def _name(kind: ApiKind, version: str) -> str:
+    """Return the name of a kind's OpenAPI schema: the group reversed, the version and the kind."""
     return f"{'.'.join(reversed(kind.group.split('.')))}.{version}.{kind.kind}".lstrip(".")
 
 
 def _paths(kind: ApiKind, version: str) -> Object:
+    """Return the OpenAPI paths of a kind's collection and of its objects.
+
+    The writes list the parameter `fieldValidation`, by which kubectl sees that the server validates fields.
+    """
     home = "/namespaces/{namespace}" if kind.namespaced else ""
     collection = f"/{_path(kind.group, version)}{home}/{kind.plural}"
     content = {_JSON: {"schema": {"$ref": f"#/components/schemas/{_name(kind, version)}"}}}
@@ -58,6 +63,10 @@ def _paths(kind: ApiKind, version: str) -> Object:
 
 
 def _schema(kind: ApiKind, version: str) -> Object:
+    """Return a kind's OpenAPI schema, with the extension by which kubectl finds it.
+
+    A built-in kind is only described as an object.
+    """
     schema = kind.schemas.get(version) or {"type": "object"}
     return {
         **schema,

@@ -104,6 +104,7 @@ def perform(world: ApiWorld, info: RequestInfo, content: Content) -> tuple[int, 
 
 
 def _get(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
+    """Handle the GET of one object. Return the HTTP status, and the object or a Table for `kubectl get`."""
     item = shown(target, world.current(target))
     if wants_table(content.accept):
         metadata = {"resourceVersion": item["metadata"]["resourceVersion"]}
@@ -112,6 +113,7 @@ def _get(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Obj
 
 
 def _list(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
+    """Handle a list request. Return the HTTP status, and one page as a list or as a Table for kubectl."""
     page = listing.page(world, target, content.query)
     if wants_table(content.accept):
         include = content.query.get("includeObject", "")
@@ -120,22 +122,26 @@ def _list(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Ob
 
 
 def _create(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
+    """Handle a POST. Return the HTTP status and the created object."""
     body = _known(target, content, _body(target, content))
     return 201, shown(target, writing.create(world, target, body, dry_run="dryRun" in content.query))
 
 
 def _update(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
+    """Handle a PUT. Return the HTTP status (201 if the object is new) and the object."""
     body = _known(target, content, _body(target, content))
     item, new = writing.put(world, target, body)
     return 201 if new else 200, shown(target, item)
 
 
 def _delete(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
+    """Handle a DELETE. Return the HTTP status, and the object or the Status of its removal."""
     response = deleting.delete(world, target, _body(target, content) if content.body else {})
     return 200, response if response.get("kind") == "Status" else shown(target, response)
 
 
 def _changed(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
+    """Handle a PATCH. Return the HTTP status and the patched object."""
     return 200, shown(target, writing.patch(world, target, _patch(target, content)))
 
 
@@ -150,7 +156,11 @@ _OPERATIONS: dict[str, Callable[[ApiWorld, ApiTarget, Content], tuple[int, Objec
 
 
 def _patch(target: ApiTarget, content: Content) -> Callable[[Object], Object]:
-    """Return the function that applies the patch in a request."""
+    """Return the function that applies the patch in a request.
+
+    The content type selects a JSON patch, a merge patch or, for built-in kinds, a strategic merge patch.
+    Raise Refused for a malformed patch or another type, and NotUnderstood for server-side apply.
+    """
     strategic = content.type == _STRATEGIC and not target.kind.custom
     if content.type not in _PATCHES and not strategic:
         if target.kind.custom:
@@ -189,6 +199,7 @@ def _known(target: ApiTarget, content: Content, body: Object) -> Object:
 
 
 def _body(target: ApiTarget, content: Content) -> Object:
+    """Decode a request's body from JSON or protobuf. Raise Refused if it is no object in these formats."""
     if content.type == protobuf.MEDIA_TYPE:
         return protobuf.decode(content.body)
     if content.type != "application/json":

@@ -57,12 +57,14 @@ def _operate(document: Any, operation: Mapping[str, Any]) -> Any:
 
 
 def _pointer(text: str) -> list[str]:
+    """Split a JSON pointer (RFC 6901) such as `/spec/taints/0` into its unescaped keys."""
     if text and not text.startswith("/"):
         raise ValueError(text)
     return [part.replace("~1", "/").replace("~0", "~") for part in text.split("/")[1:]]
 
 
 def _index(key: str, *, end: int) -> int:
+    """Return a key of a JSON pointer as a list index. Raise an error unless it is a number below `end`."""
     number = int(key)
     if not 0 <= number < end or str(number) != key:
         raise IndexError(key)
@@ -90,6 +92,7 @@ def _remove(document: Any, path: list[str]) -> None:
 
 
 def _add(document: Any, path: list[str], value: Any) -> None:
+    """Perform a JSON patch's `add` in place: set a key, or insert into a list, where `-` means the end."""
     container = _get(document, path[:-1])
     key = path[-1]
     if isinstance(container, list):

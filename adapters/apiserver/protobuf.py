@@ -40,7 +40,10 @@ _FIELDS: Final[Mapping[str, Mapping[int, tuple[str, str]]]] = {
 
 
 def decode(body: bytes) -> Object:
-    """Return the object in a body. Raise NotUnderstood for another kind, Refused if it is malformed."""
+    """Return the object in a protobuf body, as `kubectl create` sends a Namespace, ConfigMap or Secret.
+
+    Raise NotUnderstood for another kind, and Refused if the body is malformed.
+    """
     try:
         return _object(body)
     except ValueError as error:
@@ -48,6 +51,10 @@ def decode(body: bytes) -> Object:
 
 
 def _object(body: bytes) -> Object:
+    """Unwrap Kubernetes' protobuf envelope (`runtime.Unknown`), and decode the object in it.
+
+    In the envelope's TypeMeta, field 1 is the apiVersion and field 2 the kind.
+    """
     envelope = dict(_entries(body.removeprefix(_MAGIC)))
     if _TYPE_META not in envelope:
         raise ValueError("the kind is missing")
@@ -59,7 +66,11 @@ def _object(body: bytes) -> Object:
 
 
 def _message(data: bytes, fields: Mapping[int, tuple[str, str]]) -> Object:
-    """Decode a protobuf message. `fields` has the name and the type for each field number."""
+    """Decode a protobuf message. `fields` has the name and the type for each field number.
+
+    The types are `text`, `metadata`, and the mappings `texts` and `bytes`. Values of `bytes` become base64,
+    as in JSON. Unknown fields are skipped.
+    """
     decoded: Object = {}
     for number, value in _entries(data):
         name, kind = fields.get(number, ("", ""))
@@ -76,7 +87,7 @@ def _message(data: bytes, fields: Mapping[int, tuple[str, str]]) -> Object:
 
 
 def _entries(data: bytes) -> Iterator[tuple[int, Any]]:
-    """Yield the number and the content of each field that has bytes. Skip the others."""
+    """Yield the number and the bytes of each length-delimited protobuf field. Skip the others."""
     place = 0
     while place < len(data):
         tag, place = _varint(data, place)

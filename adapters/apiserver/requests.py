@@ -99,6 +99,7 @@ def asked(method: str, raw_path: str, query: Mapping[str, str]) -> RequestInfo:
 
 
 def _verb(method: str, name: str, query: Mapping[str, str]) -> str:
+    """Return the RBAC verb of an HTTP request. `name` is the object in the path; empty for a collection."""
     if method != "GET":
         if method == "DELETE" and not name:
             raise NotUnderstood("deletion of a collection")

@@ -14,7 +14,11 @@ _BY_CEL: Final = {
 
 
 def broken_rules(schema: Object, item: Object, old: Object | None) -> Iterator[Cause]:
-    """Yield a cause for each of these rules that the installed schema has, and that the object breaks."""
+    """Yield a cause for each CEL rule of an installed ScheduledMachine schema that the object breaks.
+
+    This server cannot evaluate CEL. It runs the Python equivalent of each rule that it knows, and skips the
+    others. `old` is the object before an update; without it, transition rules pass.
+    """
     of_spec = (schema.get("properties") or {}).get("spec") or {}
     for at, part, value in (("", schema, item), ("spec.", of_spec, item.get("spec") or {})):
         for stated in part.get("x-kubernetes-validations") or ():

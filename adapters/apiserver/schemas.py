@@ -52,6 +52,7 @@ def unknown(kind: ApiKind, version: str, item: Object) -> list[str]:
 
 
 def _unknown(schema: Object, value: Any, at: str) -> Iterator[str]:
+    """Yield the path of each field in a value that its schema does not know. `at` is the value's path."""
     if isinstance(value, list):
         for place, item in enumerate(value):
             yield from _unknown(schema.get("items") or {}, item, f"{at}[{place}]")
@@ -158,6 +159,7 @@ def _wrong(schema: Object, value: Any, at: str) -> Iterator[Cause]:
 
 
 def _out_of_bounds(schema: Object, value: Any, at: str) -> Iterator[Cause]:
+    """Yield a cause for each enum, pattern, size or range of the schema that the value at `at` violates."""
     if (choices := schema.get("enum")) and value not in choices:
         listed = ", ".join(f'"{choice}"' for choice in choices)
         yield "FieldValueNotSupported", at, f'Unsupported value: "{value}": supported values: {listed}'

@@ -42,6 +42,7 @@ def matches_label_selector(wanted: Mapping[str, Any] | None, item: Object) -> bo
 
 
 def _labels(text: str) -> list[Selector]:
+    """Parse a request's `labelSelector` into a list with one predicate; an empty list if it has no terms."""
     try:
         wanted = parse_selector(text) if text else []
     except InvalidSpec as error:
@@ -50,6 +51,7 @@ def _labels(text: str) -> list[Selector]:
 
 
 def _holds(labels: Mapping[str, str], key: str, operator: str, values: list[str]) -> bool:
+    """Whether labels satisfy one entry of `matchExpressions`. `operator` is in lower case."""
     if operator in ("in", "notin"):
         return Requirement(key, values, operator == "notin").holds(labels)
     if operator in ("exists", "doesnotexist"):
@@ -58,6 +60,7 @@ def _holds(labels: Mapping[str, str], key: str, operator: str, values: list[str]
 
 
 def _field_selector(kind: ApiKind, text: str) -> Selector:
+    """Return the predicate for one term of a `fieldSelector`, such as `spec.nodeName=desk-7`."""
     if not (match := re.fullmatch(r"([A-Za-z.]+)(==|=|!=)(.*)", text)):
         raise bad_request(f"invalid selector: '{text}'; can't understand '{text}'")
     path, operator, value = match.groups()
@@ -68,6 +71,7 @@ def _field_selector(kind: ApiKind, text: str) -> Selector:
 
 
 def _no_such_field(kind: ApiKind, path: str) -> Refused:
+    """Return the error for a field that a kind cannot be selected by. Its wording depends on the kind."""
     if kind.custom or kind.selectable - {"metadata.name", "metadata.namespace"} or kind.plural == "events":
         return bad_request(f"field label not supported: {path}")
     known = '"metadata.name", "metadata.namespace"'
@@ -75,6 +79,7 @@ def _no_such_field(kind: ApiKind, path: str) -> Refused:
 
 
 def _field(item: Object, path: str) -> str:
+    """Return the value at a dotted path as the text that a field selector compares."""
     value = value_at(item, *path.split("."))
     if path == "spec.unschedulable":
         return "true" if value else "false"

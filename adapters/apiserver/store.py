@@ -35,6 +35,7 @@ class ObjectStore:
     """
 
     def __init__(self) -> None:
+        """Start empty. `revision` is the last resourceVersion, and `oldest` the first for a watch."""
         self.revision = _BEGIN
         self.oldest = _BEGIN
         self._objects: dict[str, dict[Key, Object]] = {}

@@ -14,6 +14,8 @@ _DELETED: Final = "$deleteFromPrimitiveList/"
 def strategically_merged(document: Any, patch: Any, merging: Mapping[Path, Merging], at: Path = ()) -> Any:
     """Apply a patch: null removes a key. Merge mappings, and lists as `merging` says; replace others.
 
+    `merging` has the merge keys of each list by its path, and `at` is the path of `document` in the object.
+
     Raises:
         NotUnderstood: the patch has a directive that the server does not support.
     """

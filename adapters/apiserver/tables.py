@@ -73,6 +73,7 @@ def table(
 
 
 def _object(target: ApiTarget, item: Object, include: str) -> Object | None:
+    """Return the `object` of a Table's row, as `includeObject` asks: none, all of it, or its metadata."""
     if include == "None":
         return None
     if include == "Object":
@@ -150,6 +151,8 @@ def _custom(column: Mapping[str, Any]) -> Column:
 
 
 def _at(path: str, otherwise: Any = "") -> Cell:
+    """Return a function that fills a table cell with the value at a JSON path, or with `otherwise`."""
+
     def cell(item: Object, _now: datetime) -> Any:
         value = found_at(item, path)
         return otherwise if value is None else value
@@ -158,32 +161,38 @@ def _at(path: str, otherwise: Any = "") -> Cell:
 
 
 def _age(*paths: str) -> Cell:
+    """Return a function that fills a table cell with the age of the first timestamp at these JSON paths."""
     return lambda item, now: age(next(filter(None, (found_at(item, path) for path in paths)), None), now)
 
 
 def _node_status(item: Object, _now: datetime) -> str:
+    """Return the column STATUS of `kubectl get nodes`."""
     ready = found_at(item, '.status.conditions[?(@.type=="Ready")].status')
     words = {"True": "Ready", None: "Unknown"}.get(ready, "NotReady")
     return f"{words},SchedulingDisabled" if found_at(item, ".spec.unschedulable") else words
 
 
 def _pod_ready(item: Object, _now: datetime) -> str:
+    """Return the column READY of `kubectl get pods`. All containers count as ready if the pod is."""
     total = len(item["spec"].get("containers") or [])
     ready = found_at(item, '.status.conditions[?(@.type=="Ready")].status') == "True"
     return f"{total if ready else 0}/{total}"
 
 
 def _pod_status(item: Object, _now: datetime) -> str:
+    """Return the column STATUS of `kubectl get pods`."""
     going = item["metadata"].get("deletionTimestamp")
     return "Terminating" if going else str(found_at(item, ".status.phase") or "Unknown")
 
 
 def _event_object(item: Object, _now: datetime) -> str:
+    """Return the column OBJECT of `kubectl get events`, for an Event of either API group."""
     regarding = item.get("regarding") or item.get("involvedObject") or {}
     return f"{str(regarding.get('kind', '')).lower()}/{regarding.get('name', '')}"
 
 
 def _event_message(item: Object, _now: datetime) -> str:
+    """Return the column MESSAGE of `kubectl get events`, for an Event of either API group."""
     return str(item.get("note") or item.get("message") or "").strip()
 
 

@@ -16,7 +16,11 @@ _MODIFIED = "the object has been modified; please apply your changes to the late
 
 
 def change(world: ApiWorld, target: ApiTarget, old: Object, item: Object) -> Object:
-    """Replace an object's state, and return what is stored. An equal state changes nothing."""
+    """Replace the stored object `old` by `item`, for a PUT or a PATCH, and return the result.
+
+    Raise Refused for a stale resourceVersion or an invalid change. An equal state changes nothing. If a
+    terminating object has no finalizer and no grace period left, it is removed. A changed CRD is served anew.
+    """
     kind = target.kind
     was = old["metadata"]
     given = item["metadata"]
@@ -48,7 +52,11 @@ def change(world: ApiWorld, target: ApiTarget, old: Object, item: Object) -> Obj
 
 
 def _prepared(target: ApiTarget, old: Object, item: Object) -> Object:
-    """Return the new state with its generation. Fields that this path may not write keep their old values."""
+    """Return the object to store when a client replaces `old` by `item`, with its next generation.
+
+    Fields that the request may not write keep their old values: the server's own metadata, status in a write
+    of the main resource, and spec in a write of the subresource `status`.
+    """
     kind = target.kind
     was = old["metadata"]
     if target.subresource == "status" and kind.custom:
@@ -72,7 +80,11 @@ def _prepared(target: ApiTarget, old: Object, item: Object) -> Object:
 
 
 def _check_change(world: ApiWorld, target: ApiTarget, old: Object, new: Object, given: Object) -> None:
-    """Raise Refused if an update changes an immutable field, or makes the object invalid."""
+    """Raise Refused if an update changes an immutable field, or makes the object invalid.
+
+    `new` is the object to store. `given` is the metadata as the client has sent it, because `new` already has
+    the old values of the immutable fields.
+    """
     was = old["metadata"]
     metadata = new["metadata"]
     fixed = ("uid", *(() if was.get("deletionTimestamp") else ("deletionTimestamp",)))

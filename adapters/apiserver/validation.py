@@ -55,18 +55,18 @@ _KEY_RULE = (
 
 
 def wrong(field: str, value: Any, rule: str) -> Cause:
-    """Return a cause with the reason Invalid."""
+    """Return the cause of a 422 error for a field whose value breaks `rule`."""
     shown = f'"{value}"' if isinstance(value, str) else value
     return "FieldValueInvalid", field, f"Invalid value: {shown}: {rule}"
 
 
 def missing(field: str, rule: str = "") -> Cause:
-    """Return a cause with the reason Required."""
+    """Return the cause of a 422 error for a required field that is missing."""
     return "FieldValueRequired", field, f"Required value{f': {rule}' if rule else ''}"
 
 
 def banned(field: str, rule: str) -> Cause:
-    """Return a cause with the reason Forbidden."""
+    """Return the cause of a 422 error for a field or a change that `rule` forbids."""
     return "FieldValueForbidden", field, f"Forbidden: {rule}"
 
 
@@ -112,11 +112,12 @@ def _only_text(kind: ApiKind, field: str, values: Any) -> None:
 
 
 def _undecodable(kind: ApiKind, why: str) -> Refused:
+    """Return the real server's 400 error for a body that does not fit the kind's Go type."""
     return bad_request(f'{kind.kind} in version "v1" cannot be handled as a {kind.kind}: {why}')
 
 
 def completed(kind: ApiKind, item: Object) -> Object:
-    """Return a new object with the fields that the server adds."""
+    """Return an object that is being created, with the defaults and the first status of its built-in kind."""
     metadata = item["metadata"]
     spec = item.get("spec") or {}
     if kind is NAMESPACE:
@@ -208,6 +209,7 @@ def _particular(kind: ApiKind, item: Object) -> list[Cause]:
 
 
 def _lease(spec: Object) -> list[Cause]:
+    """Return the causes for which the real server would refuse a Lease with this spec."""
     causes = []
     if (seconds := spec.get("leaseDurationSeconds", 1)) <= 0:
         causes.append(wrong("spec.leaseDurationSeconds", seconds, "must be greater than 0"))
@@ -217,6 +219,7 @@ def _lease(spec: Object) -> list[Cause]:
 
 
 def _event(item: Object) -> list[Cause]:
+    """Return the causes for which the real server would refuse this Event of events.k8s.io."""
     needed = ("eventTime", "reportingController", "reportingInstance", "action", "reason")
     causes = [missing(field) for field in needed if not item.get(field)]
     if not _QUALIFIED.fullmatch(controller := item.get("reportingController") or ""):

@@ -31,6 +31,11 @@ class Stream:
     """An open watch. An invalid query raises Refused; as on a real server, other errors are events."""
 
     def __init__(self, world: ApiWorld, target: ApiTarget, info: RequestInfo, content: Content) -> None:
+        """Read the options of a watch request: selectors, resourceVersion, bookmarks and timeout.
+
+        Raise Refused if one is invalid. `_since` is 0 if the watch begins with all current objects. `_headed`
+        says that a watch of Tables has sent its column definitions.
+        """
         query = content.query
         self._table = wants_table(content.accept)
         self._headed = False
@@ -131,7 +136,7 @@ class Stream:
             await self._take(news)
 
     async def _take(self, news: Any) -> None:
-        """Send a change, or a frame that is ready. None ends the stream."""
+        """Send one item of the watch's queue: a change of the store, or an encoded event. None ends it."""
         if news is None:
             raise Over
         frame = self._event(news) if isinstance(news, Revision) else news
@@ -139,20 +144,27 @@ class Stream:
             await self._send(frame)
 
     def _next_bookmark(self, end: float) -> float:
+        """Return the event loop's time for the next bookmark of a watch that times out at `end`.
+
+        That is after the usual interval, or shortly before `end`, when the real server sends its last
+        bookmark.
+        """
         now = asyncio.get_running_loop().time()
         last = end - _BEFORE_END
         return last if now < last < now + _BOOKMARK_SECONDS else now + _BOOKMARK_SECONDS
 
     def _heard(self, change: Revision) -> None:
+        """Queue a change of the store if it is of the watched kind, and after the requested version."""
         # Like the real server, accept a version in the future, and stay silent until it is reached.
         if change.resource == self.target.kind.label and change.revision > self._since:
             self._queue.put_nowait(change)
 
     def _here(self, namespace: str) -> bool:
+        """Whether this watch covers the namespace."""
         return not self.target.namespace or namespace == self.target.namespace
 
     def _event(self, change: Revision) -> bytes | None:
-        """Return the frame for a change, or None if the change does not concern this watch.
+        """Return the encoded watch event for a change, or None if the change does not concern this watch.
 
         The stream reports an object that no longer matches the selector as deleted: its last matching state,
         with the version of the change.
@@ -169,6 +181,11 @@ class Stream:
         return self._framed("DELETED", last)
 
     def _framed(self, kind: str, item: Object) -> bytes:
+        """Encode a watch event of the type `kind`, such as ADDED.
+
+        If the client has asked for Tables, the object becomes a Table, and only the first one has the column
+        definitions.
+        """
         item = shown(self.target, item)
         if self._table:
             metadata = {"resourceVersion": item["metadata"]["resourceVersion"]}
@@ -179,6 +196,7 @@ class Stream:
         return frame_of(kind, item)
 
     def _bookmark(self, **annotations: str) -> bytes:
+        """Encode a BOOKMARK event with the store's current resourceVersion."""
         metadata: Object = {"annotations": annotations} if annotations else {}
         metadata["resourceVersion"] = str(self._world.store.revision)
         return frame_of("BOOKMARK", shown(self.target, {"metadata": metadata}))

@@ -50,6 +50,11 @@ class ApiWorld:
     """
 
     def __init__(self, now: Callable[[], datetime]) -> None:
+        """Start a cluster without objects, whose timestamps come from `now`.
+
+        `ending` lists the terminating namespaces and CRDs. The server may replace two hooks: `validate`
+        returns further causes to refuse an object, and `unserved` ends the watches of a custom kind.
+        """
         self.store = ObjectStore()
         self.kinds = Kinds()
         self.ending: list[tuple[str, Key]] = []
@@ -86,7 +91,7 @@ class ApiWorld:
         return item
 
     def targets(self) -> Iterator[ApiTarget]:
-        """Yield every object, each in one of its served versions."""
+        """Yield the kind, namespace and name of every stored object, each in one of its served versions."""
         kinds = {kind.label: kind for kind in self.kinds if not kind.stored_as}
         for label, (namespace, name) in self.store.everything():
             kind = kinds[label]

@@ -73,7 +73,11 @@ def patch(world: ApiWorld, target: ApiTarget, make: Callable[[Object], Object]) 
 
 
 def typed(target: ApiTarget, body: Object) -> Object:
-    """Return the body with its path's apiVersion, kind and namespace. Raise Refused if it names others."""
+    """Return the body with its path's apiVersion, kind and namespace. Raise Refused if it names others.
+
+    This is the first step of each write. It also refuses what the real server could not decode, encodes a
+    Secret's `stringData`, and applies a custom kind's defaults and pruning.
+    """
     kind = target.kind
     if kind.custom and (lacking := [name for name in ("kind", "apiVersion") if not body.get(name)]):
         raise unrecognized(kind.kind, f"Object '{lacking[0].capitalize()}' is missing")
@@ -104,6 +108,11 @@ def typed(target: ApiTarget, body: Object) -> Object:
 
 
 def _create(world: ApiWorld, target: ApiTarget, item: Object, *, dry_run: bool = False) -> Object:
+    """Validate and store a new object, with the metadata and defaults that the server sets, and return it.
+
+    A status in the body is dropped if it is a subresource, except for Nodes. A new CRD is served at once.
+    With `dry_run`, nothing is stored.
+    """
     kind = target.kind
     _admit(world, target)
     metadata = {key: value for key, value in item["metadata"].items() if key not in SYSTEM}
@@ -150,6 +159,7 @@ def _other_name(target: ApiTarget, name: str) -> Refused:
 
 
 def _storage_key(target: ApiTarget) -> str:
+    """Return the object's key in a real server's etcd, which an error message quotes."""
     kind = target.kind
     parts = ["/registry", kind.group if kind.custom else "", kind.plural, target.namespace, target.name]
     return "/".join(part for part in parts if part)

@@ -85,9 +85,10 @@ def _intervals(row: Any) -> list[Interval]:
 
 
 def _instant(value: Any) -> Any:
+    """Return a pandas Timestamp as a datetime in UTC."""
     return value.to_pydatetime().astimezone(UTC)
 
 
 def _zone_name(name: str) -> str:
-    """Return the name that `lint` accepts: the package has old ones, such as Asia/Tel_Aviv."""
+    """Return the time zone name that `lint` accepts: exchange_calendars has old ones, like Asia/Tel_Aviv."""
     return name if name == zones.DEFAULT else zones.canonical(name)

@@ -18,7 +18,7 @@ _LONGEST: Final = timedelta(days=365_000)
 
 
 def refuse_guesses(calendars: Sequence[Any]) -> None:
-    """Check the calendars of one file, as icalendar has parsed them.
+    """Refuse the parsed calendars of one file if the iCalendar libraries would silently misread them.
 
     Raises:
         ValueError: something is unreadable or ambiguous, so that its meaning would be a guess.
@@ -44,7 +44,10 @@ def name_of(part: Any) -> str:
 
 
 def periods(calendar: Any) -> Iterator[timedelta]:
-    """Return the lengths of the occurrences that have their own length (RDATE with periods)."""
+    """Yield the length of each occurrence that has its own length (RDATE with periods).
+
+    The search for occurrences must begin earlier by the longest one, or it would miss that occurrence.
+    """
     for event in calendar.walk("VEVENT"):
         for _, start, end in _times(event, "RDATE"):
             if isinstance(end, timedelta):
@@ -103,7 +106,7 @@ def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str
 
 
 def _length(event: Any) -> Iterator[str]:
-    """Check DTEND and DURATION (RFC 5545, sections 3.6.1, 3.8.2.2 and 3.8.2.5).
+    """Yield each problem of an event's DTEND and DURATION (RFC 5545, sections 3.6.1, 3.8.2.2 and 3.8.2.5).
 
     Only one of them may be there. DTEND is a date or a time as DTSTART is, and not before it.
     """
@@ -150,6 +153,6 @@ def lines_of(event: Any, name: str) -> list[Any]:
 
 
 def _instant(value: Any) -> str:
-    """Return an instant as text, which is the same for all time zones."""
+    """Return a RECURRENCE-ID as text that is the same for all time zones; empty for None."""
     at = value.dt if value is not None else ""
     return str(at.astimezone(UTC) if isinstance(at, datetime) and at.tzinfo is not None else at)

@@ -8,7 +8,10 @@ from fivespot.core import zones
 
 
 def iana_name(written: object) -> str | None:
-    """Return the zone that a name means: one of IANA, of Windows, or `/vendor/1/Europe/Berlin`; else None."""
+    """Return the IANA name of a time zone as an iCalendar file writes it; None if it is unknown.
+
+    The file may have a name of IANA, one of Windows, or a path such as `/vendor/1/Europe/Berlin`.
+    """
     from icalendar.timezone.windows_to_olson import WINDOWS_TO_OLSON  # noqa: PLC0415 - an extra
 
     text = str(written).strip().strip('"')

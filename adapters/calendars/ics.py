@@ -170,10 +170,16 @@ def event_file(
 
 
 def _names(occurrences: Iterable[_Occurrence]) -> tuple[str, ...]:
+    """Return the names of the events of these occurrences, in order and each once."""
     return tuple(dict.fromkeys(one.event.label for one in occurrences))
 
 
 def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> _Occurrence:
+    """Convert one occurrence from recurring_ical_events into a CalendarEvent, with flags for the remarks.
+
+    Times are widened to whole minutes, and dates to whole days of `zone`. Then the margins are added. `place`
+    identifies the event in the file from which the occurrence comes.
+    """
     if isinstance(parsed.start, datetime):
         exact = instant_meant(parsed.start, zone, time()), instant_meant(parsed.end, zone, time())
         start, end = whole_minutes(*exact, zone)

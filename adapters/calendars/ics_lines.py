@@ -45,6 +45,9 @@ class Prepared:
 def prepared(body: bytes, begin: date, end: date) -> Prepared:
     """Return the text of a file without the events that cannot touch the days from `begin` to before `end`.
 
+    The text is decoded, unfolded and tidied for the parser. Each event gets the property `PLACE` with its
+    position. Occurrences inherit it, so the caller can name the events that have no occurrence.
+
     Raises:
         ValueError: the file is cut off, or its components do not nest.
     """
@@ -70,13 +73,18 @@ def prepared(body: bytes, begin: date, end: date) -> Prepared:
 
 
 def _label(event: dict[str, str]) -> str:
+    """Return an event's unescaped SUMMARY and first date for a message, such as `Exam (2026-03-02)`."""
     name = re.sub(r"\\(?:[nN]|(.))", lambda escape: escape[1] or " ", event.get("SUMMARY", ""))
     day = _DAY.match(event.get("DTSTART", ""))
     return f"{one_line(name, 200) or 'an event'} ({'-'.join(day.groups()) if day else 'no date'})"
 
 
 def _tidy(line: str) -> str:
-    """Return a line in the form of RFC 5545; an empty text for a time or a rule that has no value."""
+    """Return a line in the form of RFC 5545; an empty text for a time or a rule that has no value.
+
+    Calendar programs write lower case, stray blanks, empty parts of rules, and dates with a time zone. The
+    parser would refuse or misread these.
+    """
     line = line.strip("\ufeff\x1a\0 \t")
     if (match := _LINE.match(line)) is None:
         return line
@@ -99,7 +107,7 @@ def _tidy(line: str) -> str:
 
 
 def _events(lines: list[str]) -> list[slice]:
-    """Return the lines of each VEVENT."""
+    """Return the range of lines of each VEVENT. Raise ValueError if BEGIN and END lines do not match."""
     opened: list[tuple[str, int]] = []
     places = []
     for number, line in enumerate(lines):
@@ -120,7 +128,11 @@ def _events(lines: list[str]) -> list[slice]:
 
 
 def _values(lines: list[str]) -> dict[str, str]:
-    """Return the values of an event's own properties. Those of a repeated property are joined by blanks."""
+    """Return the values of an event's own properties. Those of a repeated property are joined by blanks.
+
+    Nested components such as alarms are skipped. The key `RANGE` is added if the event changes all later
+    occurrences, too (THISANDFUTURE).
+    """
     found: dict[str, list[str]] = {}
     depth = 0
     for match in filter(None, map(_LINE.match, lines)):
@@ -133,11 +145,19 @@ def _values(lines: list[str]) -> dict[str, str]:
 
 
 def _identity(place: slice, event: dict[str, str]) -> tuple[object, str]:
+    """Return the key that all versions of one occurrence share: UID and RECURRENCE-ID.
+
+    An event without a UID is identified by its first line in `place`.
+    """
     return event.get("UID", place.start), event.get("RECURRENCE-ID", "")
 
 
 def _may_touch(event: dict[str, str], begin: date, end: date) -> bool:
-    """Return False if the dates in an event's text put it outside these days, even if it is invalid."""
+    """Whether an event may have an occurrence from `begin` to before `end`; True if in doubt.
+
+    This reads only the dates in the unparsed properties, so that an event of other years can be dropped even
+    if it is invalid.
+    """
     own = _days(f"{event.get('DTSTART')} {event.get('DTEND')}")
     if not own:
         return True
@@ -150,7 +170,11 @@ def _may_touch(event: dict[str, str], begin: date, end: date) -> bool:
 
 
 def _last_start(rule: str, first: int) -> float:
-    """Return a day after which a rule starts no occurrence."""
+    """Return a day after which an RRULE starts no occurrence; infinity if no such day is known.
+
+    The result and `first`, the day on which the series begins, are ordinals. For a rule with COUNT, the
+    result is an upper bound from the longest gap between two occurrences.
+    """
     parts = dict(part.partition("=")[::2] for part in rule.split(";"))
     if until := _days(parts.get("UNTIL", "")):
         return until[0]

@@ -21,7 +21,9 @@ _RARE_DAYS: Final = {"BYMONTHDAY", "BYYEARDAY", "BYWEEKNO", "BYSETPOS", "BYEASTE
 
 
 def refuse_too_many(calendars: Sequence[Any], components: Sequence[str], begin: date, end: date) -> None:
-    """Count the occurrences of these components before `end`: events, or the clock changes of zones.
+    """Refuse calendars with so many recurrences that expanding them would exhaust the memory.
+
+    This counts the occurrences before `end` of these `components`: events, or the clock changes of zones.
 
     Raises:
         ValueError: a rule exceeds a limit, or names no day.
@@ -41,6 +43,7 @@ def refuse_too_many(calendars: Sequence[Any], components: Sequence[str], begin: 
 
 
 def _check(in_range: int, since_start: int) -> None:
+    """Raise ValueError if the occurrences in the requested days, or since the series began, are too many."""
     if in_range > MAX_OCCURRENCES:
         raise ValueError(
             f"with it, the file has more than {MAX_OCCURRENCES:,} occurrences; remove the event, "
@@ -54,7 +57,10 @@ def _check(in_range: int, since_start: int) -> None:
 
 
 def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
-    """Return the starts of a rule before `end`. Zones are ignored, so the count is approximate."""
+    """Return the starts of a rule before `end`. Zones are ignored, so the count is approximate.
+
+    Raise ValueError for a rule that names no day, or that dateutil could search for too long.
+    """
     from dateutil.rrule import rrulestr  # type: ignore[import-untyped]  # noqa: PLC0415 - of an extra
 
     if rule.get("INTERVAL", [1])[0] < 1:

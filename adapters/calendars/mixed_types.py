@@ -10,7 +10,11 @@ from fivespot.core.tools.calendar.dialects import day_meant, end_meant, instant_
 
 
 def unify_types(calendar: Any, zone: tzinfo) -> None:
-    """Change the events of a calendar in place. Times without a zone get the file's zone, or else `zone`."""
+    """Make the dates and times of each event all dates or all times, like the start of its series.
+
+    Calendar programs mix the two types, which the iCalendar libraries would misread. The events change in
+    place. Times without a zone get the file's zone, or else `zone`.
+    """
     own = zones.zone(iana_name(calendar["X-WR-TIMEZONE"])) if "X-WR-TIMEZONE" in calendar else None
     if own is not None:
         # The packages know only IANA's names here.
@@ -29,7 +33,10 @@ def unify_types(calendar: Any, zone: tzinfo) -> None:
 
 
 def _unify_edges(event: Any, home: tzinfo) -> None:
-    """Make DTSTART and DTEND dates in an event that is marked all-day; else give their times a zone."""
+    """Make DTSTART and DTEND dates in an event that is marked all-day; else give their times a zone.
+
+    `home` is the zone for values without one. A DURATION beside a DTEND is dropped.
+    """
     edges = [event[name] for name in ("DTSTART", "DTEND") if name in event]
     if "DTEND" in event:
         event.pop("DURATION", None)
@@ -41,7 +48,11 @@ def _unify_edges(event: Any, home: tzinfo) -> None:
 
 
 def _unify_series(event: Any, start: date, home: tzinfo) -> None:
-    """Give EXDATE, RDATE, RECURRENCE-ID and each rule's UNTIL the type of the series' start."""
+    """Give EXDATE, RDATE, RECURRENCE-ID and each rule's UNTIL the type of the series' start.
+
+    The type is a date, or a time with a zone. `home` is the zone for values without one. An UNTIL that is
+    only a date includes its whole day.
+    """
 
     def like_start(at: date, clock: time | None = None) -> date:
         if isinstance(start, datetime):

@@ -4,7 +4,10 @@ import yaml
 
 
 def has_comments(content: bytes) -> bool:
-    """Return whether a text of YAML has a comment."""
+    """Return whether a text of YAML has a comment.
+
+    `5spot migrate` prints the objects again without their comments, and tells the user so.
+    """
     if b"#" not in content:
         return False
     tokens = yaml.scan(content, getattr(yaml, "CSafeLoader", yaml.SafeLoader))

@@ -70,6 +70,9 @@ def read_contents(
 def _add(contents: Contents, text: Text, *, is_alone: bool) -> None:
     """Add the objects and problems of one text to `contents`, or record that the file is skipped.
 
+    Skipped are kustomizations, empty files, and other tools' files in a folder, unless they have an object of
+    5-Spot.
+
     An empty text that `is_alone`, the only input, is not recorded as skipped: the commands report that as an
     error.
     """
@@ -95,7 +98,10 @@ def _add(contents: Contents, text: Text, *, is_alone: bool) -> None:
 
 
 def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
-    """Return whether a file without a readable 5-Spot object is another tool's file, and not a manifest."""
+    """Return whether a file without a readable 5-Spot object is another tool's file, and not a manifest.
+
+    `values` are the documents that could be parsed, and `broken` says that some could not.
+    """
     chart = is_in_chart(text.file)
     if broken:
         return not names_our_kind(text.content.decode("latin-1"), chart=chart)
@@ -103,7 +109,10 @@ def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
 
 
 def _parts(text: Text) -> Iterator[tuple[Any, Origin, str] | Problem]:
-    """Yield each document, or each item of a List, with its place in the source."""
+    """Yield each document, or each item of a List, with its place in the source.
+
+    A document that cannot be parsed yields a Problem instead.
+    """
     for document in read_text(text.content):
         if isinstance(document, Unreadable):
             yield problem(text.file, document.line, document.value, document.remedy, document.field)

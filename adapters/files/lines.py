@@ -15,7 +15,12 @@ _INDEX: Final = re.compile(r"\[([0-9]{1,9})\]")
 
 
 def row_of(layout: Layout, field: str) -> int:
-    """Return the line of a field, from 0; that of its nearest parent if the field is not there."""
+    """Return the line of a field, from 0; that of its nearest parent if the field is not there.
+
+    `field` is a path such as `spec.windows[0].start`. `layout` has a tuple for each entry of a mapping or
+    list: its key or index, its lines below the parent, and the layout of its value. Messages use the result
+    to point into the file.
+    """
     row = 0
     while field and layout:
         if quoted := _QUOTED_KEY.match(field):

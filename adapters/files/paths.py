@@ -56,7 +56,9 @@ def problem(file: str, line: int, value: Any, remedy: str, field: str = "") -> P
 def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Iterator[Text | Problem | Unread]:
     """Return the texts of `paths` in order, each file once; `-` is standard input.
 
-    With `kustomize`, a folder with a kustomization gives one text: what kustomize builds.
+    With `kustomize`, a folder with a kustomization gives one text: what kustomize builds. A path that cannot
+    be read gives a Problem. At the end comes an Unread for each skipped entry of a folder that may hold
+    manifests.
     """
     seen: set[str] = set()
     passed: list[Path] = []
@@ -133,6 +135,7 @@ def read_file(path: str) -> Text | Problem:
 
 
 def _decoded(name: str, data: bytes) -> Text:
+    """Return a file's bytes as a Text in UTF-8. If they are too many or no text, its `fault` says so."""
     encoding = "utf-16" if is_marked_utf16(data) else "utf-8"
     if len(data) > MAX_BYTES:
         fault = problem(name, 0, None, f"it holds more than {MAX_BYTES // 2**20} MiB; split it")
@@ -152,6 +155,7 @@ def _name(path: str) -> str:
 
 
 def _unreadable(path: str, error: OSError | ValueError) -> Problem:
+    """Return the Problem, with a remedy, for a file or folder that cannot be opened or read."""
     match error:
         case FileNotFoundError():
             remedy = "there is no such file or folder; check the path"

@@ -13,7 +13,9 @@ from fivespot.core.tools.fleet import Problem
 
 @contextmanager
 def open_script(path: str) -> Iterator[Any]:
-    """Yield the value in a file. If the block refuses a field of `script`, add file and line to the error.
+    """Yield the parsed YAML or JSON of a simulation's script, which is a list of events.
+
+    If the block refuses a field of `script`, add file and line to the error.
 
     Raises:
         FivespotError: the file cannot be read, or the script is refused.

@@ -22,6 +22,7 @@ class Unreadable(InvalidSpec):
     """A text that is refused. `line` is the line at fault, from 1."""
 
     def __init__(self, line: int, field: str, value: Any, remedy: str) -> None:
+        """Describe a refused `value` at the path `field`. `line` is its line in the file, from 1."""
         super().__init__(field, value, remedy)
         self.line = line
 
@@ -36,7 +37,11 @@ def require_visible(text: bytes, line: int) -> None:
 
 
 def not_yaml(error: yaml.MarkedYAMLError, text: bytes, line: int) -> Unreadable:
-    """Return PyYAML's error with the line where the author has to look, and what to do there."""
+    """Return PyYAML's error with the line where the author has to look, and what to do there.
+
+    `text` is the document, which begins on `line` of the file. The remedy is guessed from PyYAML's message
+    and from the text at the fault.
+    """
     context = error.context or ""
     problem = error.problem or ""
     opened = error.context_mark.line if error.context_mark is not None else 0

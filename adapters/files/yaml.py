@@ -80,11 +80,16 @@ class _File:
 
     @property
     def too_large(self) -> bool:
+        """Whether YAML aliases have added more values or text to the file than it may have."""
         return self.values_left < 0 or self.text_left < 0
 
 
 def read_text(text: bytes) -> Iterator[tuple[Any, Source] | Unreadable]:
-    """Return the value of each document in a text from `as_utf8`, or why it is refused. Skip empty ones."""
+    """Return the value of each document in a text from `as_utf8`, or why it is refused. Skip empty ones.
+
+    Documents are separated by `---`, or are JSON texts in a row. After a document that exceeds a limit of
+    size, the rest of the text is not read.
+    """
     line = 1
     file = _File()
     cuts = sorted(
@@ -103,7 +108,12 @@ def read_text(text: bytes) -> Iterator[tuple[Any, Source] | Unreadable]:
 
 
 def _read(text: bytes, line: int, file: _File) -> tuple[Any, Source]:
-    """Return the value of one document, None for an empty one, and its lines."""
+    """Return the value of one document, None for an empty one, and its lines.
+
+    JSON goes to the faster module `json` if its size allows that; all else goes to PyYAML. The document
+    begins on `line`, and `file` has the limits that a file's documents share. Raise Unreadable if it is
+    refused.
+    """
     if _JSON.match(text) and (values := sum(map(text.count, b",[{"))) <= _json_budget(text):
         # PyYAML reads JSON, too: it knows the line of what `json` refuses.
         with suppress(ValueError, RecursionError):
@@ -119,7 +129,11 @@ def _read(text: bytes, line: int, file: _File) -> tuple[Any, Source]:
 
 
 def _json_budget(text: bytes) -> int:
-    """Return how many values `json` may read. Beyond that, PyYAML reads the text, and stops at the limit."""
+    """Return how many values `json` may read. Beyond that, PyYAML reads the text, and stops at the limit.
+
+    The limit protects the memory, because `json` cannot stop half way. A List gets MAX_VALUES for each `kind`
+    in it.
+    """
     return min(_MAX_JSON_VALUES, MAX_VALUES * max(1, text.count(b'"kind"') if b'"items"' in text else 1))
 
 
@@ -165,6 +179,7 @@ def _read_json(text: str) -> Any:
 
 
 def _object(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+    """Build a mapping for `json.loads`, and refuse a repeated key, which `json` would silently accept."""
     mapping = dict(pairs)
     if len(mapping) < len(pairs):
         raise ValueError("a key is repeated")
@@ -175,6 +190,11 @@ class _Document:
     """Makes a document's value from PyYAML's events. Its nodes would take 50 times the size of the text."""
 
     def __init__(self, text: bytes, line: int, file: _File) -> None:
+        """Prepare to parse one YAML document, which begins on `line` of its file.
+
+        `file` has the limits that all documents of that file share. Raise Unreadable for an invisible
+        character.
+        """
         require_visible(text, line)
         self._text = text
         self._line = line
@@ -186,6 +206,7 @@ class _Document:
         """The value of each anchor, or its first event while the value is being read."""
 
     def read(self) -> tuple[Any, Source]:
+        """Return the document's value, None if it is empty, and its fields' lines. Raise Unreadable."""
         try:
             self._next()  # the start of the stream
             if isinstance(self._next(), StreamEndEvent):
@@ -200,7 +221,11 @@ class _Document:
         return value, Source(self._line + first.start_mark.line, layout)
 
     def _value(self, event: Any, row: int) -> tuple[Any, Layout]:
-        """Return the value that begins with an event, and its layout relative to `row`."""
+        """Read the YAML value that begins with a parser event. Return it, and the lines of its entries.
+
+        These lines count from `row`. An alias gives a copy of its anchor's value. While an anchored value is
+        being read, `_anchors` has its first event, which reveals a value that contains itself.
+        """
         kind = event.__class__
         anchor = event.anchor
         if kind is AliasEvent:
@@ -227,6 +252,11 @@ class _Document:
         return value, layout
 
     def _list(self, top: int) -> tuple[list[Any], Layout]:
+        """Read a YAML sequence to its end. Return the items, and their lines counted from line `top`.
+
+        Each item counts against the limit of values. Each Kubernetes object in a List's `items` gives its
+        count back, so that a List may have many objects.
+        """
         items: list[Any] = []
         layout = []
         of_objects = self._path == ["items"]
@@ -244,6 +274,11 @@ class _Document:
         return items, tuple(layout)
 
     def _mapping(self, top: int) -> tuple[dict[str, Any], Layout]:
+        """Read a YAML mapping to its end. Return it, and the lines of its keys counted from line `top`.
+
+        Keys become text, and `<<` merges other mappings into it. A repeated key is refused, and so is an
+        entry beyond the limit of values.
+        """
         mapping: dict[str, Any] = {}
         layout: dict[str, tuple[str, int, Layout]] = {}
         while (event := self._next()).__class__ is not MappingEndEvent:
@@ -277,12 +312,17 @@ class _Document:
         return mapping, tuple(layout.values())
 
     def _key_text(self, event: Any, key: Any) -> str:
+        """Return a number or boolean key as text, because JSON has only text keys. Refuse any other key."""
         if not isinstance(key, int | float):
             raise self._malformed(event, "found a key that is not text")
         return json.dumps(key)
 
     def _copy(self, value: Any, depth: int, alias: AliasEvent) -> Any:
-        """Return the value of an alias, and count it against the limits."""
+        """Return a deep copy of the value of an alias, and count it against the file's limits.
+
+        The limits keep nested aliases from exhausting the memory. `depth` is the nesting level of the copy.
+        If `value` is still a parser event, the alias is inside its own anchor, and is refused.
+        """
         self._file.values_left -= 1
         if isinstance(value, (str, dict)):
             self._file.text_left -= len(value) if isinstance(value, str) else sum(map(len, value))
@@ -302,19 +342,23 @@ class _Document:
         return {key: self._copy(item, depth + 1, alias) for key, item in value.items()}
 
     def _too_many(self, event: Any) -> Unreadable:
+        """Return the error for an object with too many values, and mark the file so that reading stops."""
         self._file.has_huge_object = True
         return self._refused(event, "...", _TOO_MANY)
 
     def _too_deep(self, event: Any) -> Unreadable:
+        """Return the error for a value that nests too deep or contains itself, without its long path."""
         self._path.clear()  # It would fill the screen.
         return self._refused(event, "...", f"{TOO_DEEP}; no value contains itself")
 
     def _malformed(self, event: Any, problem: str) -> Unreadable:
+        """Return the error for invalid YAML at a parser event, worded like PyYAML's own errors."""
         return not_yaml(
             yaml.MarkedYAMLError(problem=problem, problem_mark=event.start_mark), self._text, self._line
         )
 
     def _refused(self, event: Any, value: Any, remedy: str) -> Unreadable:
+        """Return the error for a value, with the line of its parser event and the path of its field."""
         return Unreadable(
             self._line + event.start_mark.line, reduce(json_path, self._path, ""), value, remedy
         )

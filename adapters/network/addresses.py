@@ -39,7 +39,11 @@ LOCAL: Final = (
 
 
 def is_local(host: str) -> bool:
-    """Return whether a host is such an address, in any notation that a resolver accepts."""
+    """Return whether a host is this machine, a link-local address or a cloud's metadata service.
+
+    A tenant's kubeconfig may not name these: a metadata service gives the machine's credentials to every
+    caller. Any notation that a resolver accepts counts, but no name is looked up.
+    """
     host = host.rstrip(".").lower()
     if host in _NAMES or host.endswith(".localhost"):
         return True
@@ -48,6 +52,7 @@ def is_local(host: str) -> bool:
 
 
 def _address(host: str) -> _Address | None:
+    """Parse a host as an IP address, in any notation that a resolver accepts; None for a host name."""
     try:
         # A link-local address may name its interface: fe80::1%eth0.
         return ipaddress.ip_address(host.partition("%")[0])
@@ -61,7 +66,10 @@ def _address(host: str) -> _Address | None:
 
 
 def _meant(address: _Address) -> Iterator[_Address]:
-    """Return the address, and the IPv4 addresses that it contains."""
+    """Return the address, and the IPv4 addresses that it contains.
+
+    A router may translate such an IPv6 address, so the IPv4 address must pass the same check.
+    """
     yield address
     if not isinstance(address, ipaddress.IPv6Address):
         return
@@ -71,6 +79,7 @@ def _meant(address: _Address) -> Iterator[_Address]:
 
 
 def _is_local(address: _Address) -> bool:
+    """Whether an address is this machine's, link-local or a metadata service's, or may translate to one."""
     return (
         address.is_loopback
         or address.is_link_local

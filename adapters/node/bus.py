@@ -28,12 +28,16 @@ class _Connection(DBusConnection):  # type: ignore[misc]
     """A D-Bus connection with a timeout for every reply. jeepney sets none for the bus's greeting."""
 
     def send_and_get_reply(self, message: Message, *, timeout: float | None = None) -> Message:
+        """Send a D-Bus message and wait for the reply, but never without a timeout, as jeepney would."""
         return super().send_and_get_reply(message, timeout=timeout or REPLY_TIMEOUT)
 
 
 @contextmanager
 def connected(service: str, *, descriptors: bool = False) -> Iterator[DBusConnection]:
-    """Yield a connection to the system bus. Raise each error in the block as a BusError naming `service`."""
+    """Yield a connection to the system bus. Raise each error in the block as a BusError naming `service`.
+
+    With `descriptors`, the connection can receive file descriptors, such as logind's inhibitor locks.
+    """
     address = "$DBUS_SYSTEM_BUS_ADDRESS"
     try:
         address = find_system_bus()
@@ -64,7 +68,7 @@ def value_of(bus: DBusConnection, owner: DBusAddress, name: str) -> Any:
 
 
 def is_error(error: DBusErrorResponse, name: str) -> bool:
-    """Whether the last part of the error's name is this one."""
+    """Whether a D-Bus error has this name, such as `AccessDenied`, after the last dot of its full name."""
     return str(error.name).endswith(f".{name}")
 
 

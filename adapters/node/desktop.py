@@ -24,7 +24,11 @@ _GSETTINGS_TIMEOUT: Final = 10.0
 
 
 def desktop_programs(procfs: Procfs, uids: Collection[int]) -> tuple[set[str], dict[int, IdleTimes | None]]:
-    """Return the kernel's names of the processes of these users, and the idle times of those with a GNOME."""
+    """Return the kernel's names of the processes of these users, and the idle times of those with a GNOME.
+
+    `5spot-agent check` looks in these for settings of the desktop that get in the way of lending. The idle
+    times, by uid, say when GNOME locks and suspends; None if they cannot be read.
+    """
     names = set()
     gnome = {}
     for pid in procfs.pids():
@@ -38,7 +42,7 @@ def desktop_programs(procfs: Procfs, uids: Collection[int]) -> tuple[set[str], d
 
 
 def host_processes(procfs: Procfs, name: str) -> Iterator[Path]:
-    """Yield the folder of each process outside the pods that has this name; none if /proc cannot be read."""
+    """Yield the /proc folder of each process with this name outside the pods; none if /proc is unreadable."""
     with suppress(OSError):
         for pid in procfs.pids():
             folder = Path(procfs.root, str(pid))
@@ -48,7 +52,11 @@ def host_processes(procfs: Procfs, name: str) -> Iterator[Path]:
 
 
 def remote_desktops(procfs: Procfs, matched: Collection[int]) -> list[tuple[str, int]]:
-    """Return the process name and the uid of each remote desktop server, except the pids in `matched`."""
+    """Return the process name and the uid of each remote desktop server, except the pids in `matched`.
+
+    logind may not show such a desktop, so the host could be lent while its user works. `matched` has the
+    processes that already count as the owner's programs, and so need no warning.
+    """
     found = []
     for name in REMOTE_DESKTOPS:
         for folder in host_processes(procfs, name):

@@ -41,7 +41,11 @@ class Detector:
 
 
 def open_detector(choice: Choice, procfs: Procfs, poll_interval: float) -> Detector:
-    """Open a detector, or raise DetectorUnavailable. `auto` tries netlink, and polls if that fails."""
+    """Open a detector, or raise DetectorUnavailable. `auto` tries netlink, and polls if that fails.
+
+    A detector tells the agent which programs start on the host. `poll_interval` is the seconds between two
+    scans of /proc, if it polls.
+    """
     reason = f"--detector {choice}"
     if choice is Choice.AUTO:
         try:

@@ -19,6 +19,10 @@ class FileSet:
     """
 
     def __init__(self, wanted: Mapping[Path, tuple[bytes, int] | None]) -> None:
+        """Plan a change of several files, and note which files and folders exist, so that it can be undone.
+
+        `wanted` has the new content and mode of each file; None deletes it. Nothing is written yet.
+        """
         self._wanted = wanted
         self._existing = {path for path in wanted if os.path.lexists(path)}
         self._new_folders = sorted(

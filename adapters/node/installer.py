@@ -103,7 +103,9 @@ def install(
 
 
 def uninstall() -> None:
-    """Stop the services, which restores the weights, and delete their files. A second call does nothing.
+    """Stop the agent's services, and delete their files. A second call does nothing.
+
+    When the service `owner-first` stops, it restores the cgroup weights that it has changed.
 
     Raises:
         FivespotError: systemd refuses.
@@ -149,7 +151,11 @@ def open_folder() -> Path | None:
 
 
 def _changes(program: bytes, texts: Mapping[Path, bytes | None]) -> dict[Path, tuple[bytes, int] | None]:
-    """Return the files that differ from the host's, as `FileSet` takes them."""
+    """Return the files that differ from the host's, as `FileSet` takes them.
+
+    That is the new content and mode of each file, or None to delete it. `program` is the agent's executable,
+    and `texts` has the other files, with None for one that must not exist.
+    """
     changes: dict[Path, tuple[bytes, int] | None] = {}
     # A link, or a copy that belongs to a user, may have the right content.
     found = PROGRAM.lstat() if read_file(PROGRAM) == program else None
@@ -162,7 +168,11 @@ def _changes(program: bytes, texts: Mapping[Path, bytes | None]) -> dict[Path, t
 
 
 def _try_archive(path: Path, *, may_wait: bool) -> str:
-    """Run an archive as the service would. Return why it has to wait for a Python; empty if it runs."""
+    """Run the agent's Python archive with `--version`, to test it before the installation changes anything.
+
+    Return an empty text if it runs. If the host has no usable Python and `may_wait` is set, return the
+    launcher's message: the service will wait for a Python. Raise FivespotError for any other failure.
+    """
     try:
         done = subprocess.run(  # noqa: S603 - our own program
             [path, "--version"], capture_output=True, env={}, timeout=_TRIAL, check=False
@@ -189,7 +199,11 @@ def _states(unit: Path) -> set[str]:
 
 
 def _switch(files: FileSet, outdated: Sequence[Path], wanted: Sequence[Path], *, waits: bool) -> None:
-    """Stop the outdated services, put the new files in place, and enable and start the wanted services."""
+    """Stop the outdated services, put the new files in place, and enable and start the wanted services.
+
+    Both lists have paths of unit files. With `waits`, the host has no Python yet, so this does not wait for
+    the services to be ready.
+    """
     for path in outdated:
         if path not in wanted and path.exists():
             systemctl("disable", path.name)
@@ -207,7 +221,11 @@ def _switch(files: FileSet, outdated: Sequence[Path], wanted: Sequence[Path], *,
 
 
 def _switch_back(files: FileSet, outdated: Sequence[Path], before: Mapping[Path, set[str]], why: str) -> None:
-    """Restore the files, and the states of the units. Raise FivespotError if that fails, too."""
+    """Undo a failed installation: restore the files, and the states that the systemd units had `before`.
+
+    `outdated` has the units that the installation has stopped to replace their files. If the undo fails too,
+    raise a FivespotError that begins with `why`, the cause of the first failure.
+    """
     ran = [path for path, states in before.items() if not states & {"inactive", "failed"}]
     for path, states in before.items():
         if path in outdated or path not in ran:
@@ -233,7 +251,12 @@ def _switch_back(files: FileSet, outdated: Sequence[Path], before: Mapping[Path,
 
 
 def _tidy(*, follows: bool, owner_first: bool) -> None:
-    """Delete what earlier installations have left, and the present one does not use."""
+    """Delete what earlier installations have left, and the present one does not use.
+
+    `follows` says that the agent follows its machine's spec, and so needs its stored copy of the last list of
+    programs. `owner_first` says that this service is installed. Without the agent's unit, the owner's stored
+    keep is deleted, too.
+    """
     if not follows:
         with contextlib.suppress(OSError):
             write_state(_LAST_LIST, None)
@@ -273,11 +296,13 @@ def _interruptible() -> Iterator[None]:
 
 
 def _ignore_interrupts() -> None:
+    """Ignore SIGINT, SIGTERM and SIGHUP, so that no signal cuts a rollback or the last steps short."""
     for number in _INTERRUPTS:
         signal.signal(number, signal.SIG_IGN)
 
 
 def _remove(unit: Path) -> None:
+    """Stop and disable a systemd service, and delete its unit file. The service need not exist."""
     if unit.exists():
         systemctl("disable", "--now", unit.name)
     else:

@@ -95,6 +95,10 @@ def _has_thread(uid: int, busy: Counter[int]) -> bool:
 
 
 def _answer(connection: socket.socket, caller: Caller, answer: Callable[[bytes, Caller], bytes]) -> None:
+    """Read one request from a connection, send what `answer` returns for it, and close the connection.
+
+    Socket errors are ignored, because the caller may have left.
+    """
     with suppress(OSError), connection:
         connection.send(answer(connection.recv(64), caller))
 
@@ -163,6 +167,7 @@ def _credentials(connection: socket.socket) -> tuple[int, ...]:
 
 
 def _caller(connection: socket.socket) -> Caller:
+    """Return the pid, uid and groups of the process at the other end, as the kernel reports them."""
     pid, uid, gid = _credentials(connection)
     try:
         packed = connection.getsockopt(socket.SOL_SOCKET, _SO_PEERGROUPS, _MOST_OPTION_BYTES)

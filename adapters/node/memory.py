@@ -46,6 +46,12 @@ class MemoryLimits:
         *,
         block: Path = Path("/sys/block"),
     ) -> None:
+        """Prepare to limit the pods' memory, so that the owner's programs have enough.
+
+        `groups` says of each control group whether it has the pods or the owner's programs. The folder
+        `state` keeps the original limits, and the reports for the agent. In the file `own_pods`, the agent
+        names the Node's own pods, which give way last. The other paths are the kernel's file systems.
+        """
         self._groups = MemoryGroups(mount)
         self._cpu = mount if self._groups.is_v2 else mount / "cpu"
         self._state = state
@@ -68,13 +74,20 @@ class MemoryLimits:
         """The seconds after which `is_outdated` must be called again."""
 
     def is_outdated(self) -> bool:
-        """Whether `hold` has something to do. This costs a fraction of that call."""
+        """Whether the pods' limits must be set again: memory use has moved, or a group exceeds its limit.
+
+        The service polls this, because it costs a fraction of a call of `hold`.
+        """
         return bool(self._exceeded) or any(
             memory.has_moved(room, self._room(group, room.size)) for group, room in self._rooms.items()
         )
 
     def hold(self) -> Values:
-        """Set the limits for what the rest of the host leaves now, and return the values that have changed.
+        """Limit the pods to the memory that the rest of the host leaves now, and return the changed values.
+
+        In a shortage, single pods get lower limits, and the agent gets a report. On a host with swap, this
+        also keeps those pods and the owner's programs out of swap, as far as needed. A closed Node on which
+        only its own pods run gets no limit. The flag file NO_LIMIT tells the agent of a failure.
 
         Raises:
             FivespotError: a value is refused, or a group of pods has no limit.
@@ -118,7 +131,9 @@ class MemoryLimits:
     def _change(self, banned: Mapping[str, Party], wanted: dict[Setting, int]) -> Values:
         """Apply the swap bans and then the memory limits, and return the written values.
 
-        The bans come first, because setting a limit takes time, and lifting a ban must not wait for that.
+        `banned` has the control groups to keep out of swap, and `wanted` the limits in bytes. All other
+        groups get their original values back. The bans come first, because setting a limit takes time, and
+        lifting a ban must not wait for that.
         """
         try:
             bans = self._bans.hold(banned)
@@ -127,9 +142,11 @@ class MemoryLimits:
         return {**bans, **limits}
 
     def _follow(self, group: str, own: OwnPods, current: int | None) -> tuple[dict[Setting, int], bool]:
-        """Return the limits for a group of pods and for single pods in it, and whether to ban swap.
+        """Return the memory limits for a cgroup of all pods and for single pods, and whether to ban swap.
 
-        The ban is that for the owner's programs. This also updates the group's shortage, and `pause`.
+        Single pods get a limit only if they must free memory for the owner; the Node's `own` pods come last.
+        `current` is the group's present limit. The ban is that for the owner's programs. This also updates
+        the group's shortage, and `pause`.
         """
         before = self._shortages[group]
         sizes = {}
@@ -149,9 +166,10 @@ class MemoryLimits:
         return limits, memory.bans_swap(room, pods)
 
     def _measure(self, group: str) -> tuple[Room, MemoryUsage]:
-        """Return the `Room` with the least to spare for a group of pods, and the usage of the pods.
+        """Measure the memory that a cgroup of pods shares with other programs, and the pods' own usage.
 
-        The candidates are the host, and each parent group that has a limit.
+        The candidates are the host, and each parent group that has a limit. The candidate with the least to
+        spare is returned. All readings are kept for `is_outdated`.
         """
         before = self._groups.usage(group)
         rooms = {"": self._room("")}
@@ -166,7 +184,7 @@ class MemoryLimits:
         return min(rooms.values(), key=lambda room: room.spare(pods)), pods
 
     def _room(self, group: str, size: int = 0) -> Room:
-        """Return the memory of a group whose limit is `size`; that of the host if `group` is empty."""
+        """Return size and usage of a cgroup whose memory limit is `size`; of the host if `group` is empty."""
         if group:
             return Room(size, self._groups.usage(group))
         meminfo = kernel_text(f"{self._proc}/meminfo")
@@ -174,11 +192,15 @@ class MemoryLimits:
         return memory.host_room(meminfo, arcstats, map(kernel_text, self._zram))
 
     def _has_borrower(self, group: str, own: OwnPods) -> bool:
+        """Whether a pod runs in this cgroup that borrows the host, and is not one of the Node's own pods."""
         pods = self._groups.pods_in(group)
         return any(uid not in own.uids and self._groups.runs(each) for uid, each in pods.items())
 
     def _report(self) -> None:
-        """Write the shortage to the file that the agent reads for its heartbeat; delete it without one."""
+        """Tell the agent through a file whether memory is short, and which pods have to end.
+
+        The agent copies these words into its heartbeat. With nothing to report, the file is deleted.
+        """
         every = self._shortages.values()
         named = frozenset([uid for it in every for uid in it.named])
         words = Heartbeat(memory_short=any(it.needed for it in every), pods_to_end=named).words
@@ -189,7 +211,11 @@ class MemoryLimits:
         self.words = words
 
     def _apply(self, wanted: dict[Setting, int]) -> Values:
-        """Write the wanted limits, restore the others, and return those that have changed."""
+        """Write the wanted limits, restore the others, and return those that have changed.
+
+        A limit that its cgroup still exceeds is written again, and `pause` is shortened so that the next try
+        comes soon. Such a repeated write does not count as a change.
+        """
         current = self._limits(setting.group for setting in (*wanted, *self._originals.values))
         planned = memory.limit_changes(current, self._originals.values, wanted)
         # A group of cgroup v2 has its limit at once, but needs further writes until it fits.
@@ -204,12 +230,16 @@ class MemoryLimits:
         return {setting: limit for setting, limit in written.items() if before.get(setting, -1) != limit}
 
     def _write(self, setting: Setting, limit: int | None) -> None:
+        """Set a cgroup's memory limit; None lifts it. If the group still exceeds it, note it for a retry."""
         self._groups.set_limit(setting.group, limit)
         if limit is not None and self._groups.exceeds(setting.group, limit):
             self._exceeded[setting] = limit
 
     def _require_controller(self, tops: Values) -> None:
-        """Raise FivespotError if a group of pods exists, but lacks the cgroup memory controller."""
+        """Raise FivespotError if a group of pods exists, but lacks the cgroup memory controller.
+
+        `tops` has the memory limits that could be read of the groups that contain all pods.
+        """
         for setting in map(self._setting, self._shortages):
             if setting not in tops and (self._cpu / setting.group).is_dir():
                 raise FivespotError(
@@ -218,8 +248,10 @@ class MemoryLimits:
                 )
 
     def _setting(self, group: str) -> Setting:
+        """Return the key that names the file with the memory limit of a cgroup of pods."""
         return Setting(Party.PODS, group, self._groups.limit_file)
 
     def _limits(self, groups: Iterable[str]) -> Values:
+        """Read the memory limit of each cgroup that has the file for it. None means no limit."""
         texts = {group: self._groups.read(group, self._groups.limit_file) for group in dict.fromkeys(groups)}
         return {self._setting(group): parse_weight(text) for group, text in texts.items() if text}

@@ -30,6 +30,10 @@ class MemoryGroups:
     """The control groups below a mount, by their paths from the top of the hierarchy."""
 
     def __init__(self, mount: Path) -> None:
+        """Find the memory controller below the cgroup `mount`, for cgroup v1 or v2.
+
+        `_slice` is the seconds that the next write of a limit below the usage may take in v2.
+        """
         self.is_v2 = (mount / "cgroup.controllers").exists()
         self.top = mount if self.is_v2 else mount / "memory"
         self.limit_file = "memory.max" if self.is_v2 else "memory.limit_in_bytes"
@@ -82,7 +86,10 @@ class MemoryGroups:
         return self._charged(group) > limit and self.runs(group)
 
     def set_limit(self, group: str, limit: int | None) -> None:
-        """Write a limit. If the group still `exceeds` it afterwards, call this again."""
+        """Set a cgroup's memory limit in bytes; None lifts it. If the group still `exceeds` it, call again.
+
+        A limit below the usage makes the kernel drop cache, and then kill a process of the group.
+        """
         file = self.top / group / self.limit_file
         try:
             if limit is None or self._charged(group) <= limit:
@@ -97,6 +104,7 @@ class MemoryGroups:
                 raise
 
     def _charged(self, group: str) -> int:
+        """Return the bytes that the kernel counts against a cgroup's limit, including page cache."""
         return int(self.read(group, "memory.current" if self.is_v2 else "memory.usage_in_bytes") or 0)
 
     def _press_v2(self, group: str, file: Path, limit: int) -> None:

@@ -28,6 +28,11 @@ class Originals:
     """
 
     def __init__(self, file: Path, known: Container[Setting] | None = None) -> None:
+        """Load the values that kernel settings had before `owner-first` changed them, to restore them later.
+
+        `file` keeps them across restarts, and is deleted if it has none. It may have only the settings in
+        `known`; None allows those of any control group.
+        """
         self._file = file
         self._known = known
         self.values: Values = read_state(file, self._parse, _LOSS, _MOST_BYTES) or {}
@@ -57,7 +62,9 @@ class Originals:
         return setting, None if value is None else typed(value, int)
 
     def apply(self, planned: Changes, write: Callable[[Setting, int | None], object]) -> Values:
-        """Write the planned values, and return them.
+        """Write the planned kernel settings with `write`, and return them.
+
+        Their original values are stored in the file, so that a later process can restore them.
 
         Raises:
             FivespotError: a value is refused. The others are written, and all originals are kept.
@@ -76,6 +83,7 @@ class Originals:
         return planned.writes
 
     def _store(self, values: Values) -> None:
+        """Save the original values in the file if they have changed. Without values, delete the file."""
         if values == self.values:
             return
         content = json.dumps([[*key, value] for key, value in values.items()]).encode()

@@ -18,6 +18,7 @@ class Polling:
     announces = False
 
     def __init__(self, procfs: Procfs, interval: float) -> None:
+        """Prepare to find started programs by reading all of /proc every `interval` seconds."""
         self._procfs = procfs
         self._interval = interval
         self._next = time.monotonic()
@@ -25,7 +26,10 @@ class Polling:
         self._changed: list[int] = []
 
     def wait(self, timeout: float) -> int | None:
-        """Return the pid of a process that has changed; None after `timeout` seconds."""
+        """Return the pid of a process that is new or has a new command line; None after `timeout` seconds.
+
+        It scans /proc at each interval, and returns the changed pids one at a call.
+        """
         deadline = time.monotonic() + timeout
         while not self._changed:
             now = time.monotonic()

@@ -26,7 +26,10 @@ def has_alarm_clock(devices: Path = DEVICES) -> bool:
 
 
 def has_monitor(devices: Path = DEVICES) -> bool:
-    """Whether a screen other than a laptop's own is connected, also a dark one."""
+    """Whether a screen other than a laptop's own is connected, also a dark one.
+
+    With such a monitor, closing the lid may not suspend the host.
+    """
     for connector in devices.glob("drm/card*-*"):
         with suppress(OSError):
             if (

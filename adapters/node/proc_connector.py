@@ -48,6 +48,11 @@ class ProcConnector:
     def __init__(
         self, connection: socket.socket, own_pid: int, decoder: Callable[[bytes], Event | None] = decode
     ) -> None:
+        """Subscribe a netlink socket to the kernel's process events, and test that they arrive.
+
+        `own_pid` is this process's pid in the /proc that the agent reads; the events must use the same pids.
+        On a failure, close the socket and raise, usually DetectorUnavailable.
+        """
         self._socket = connection
         self._decode = decoder
         self._poll = select.poll()
@@ -75,7 +80,10 @@ class ProcConnector:
             self._socket.send(subscription(0, listen=False))
 
     def _next(self, deadline: float) -> Event | None:
-        """Return the next event; None if the buffer is empty until the deadline."""
+        """Return the next event; None if the buffer is empty until the deadline.
+
+        Raise EventsLost if the socket's buffer has overflowed. The caller must then read all processes.
+        """
         while True:
             try:
                 event = self._decode(self._socket.recv(_MESSAGE))
@@ -105,12 +113,17 @@ class ProcConnector:
                     raise
 
     def _grow_buffer(self) -> None:
+        """Enlarge the socket's receive buffer, so that a burst of new processes loses no events."""
         try:
             self._socket.setsockopt(socket.SOL_SOCKET, _SO_RCVBUFFORCE, _BUFFER)
         except PermissionError:  # without CAP_NET_ADMIN, net.core.rmem_max is the limit
             self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, _BUFFER)
 
     def _subscribe(self) -> None:
+        """Ask the kernel for process events. Raise DetectorUnavailable unless it confirms that.
+
+        The kernel's acknowledgement has the number of our request plus one.
+        """
         number = os.getpid()
         try:
             self._socket.send(subscription(number, listen=True))
@@ -147,6 +160,10 @@ class ProcConnector:
             )
 
     def _await(self, is_awaited: Callable[[Event], bool]) -> Event | None:
+        """Skip events until one satisfies `is_awaited`, and return it; None if none comes in time.
+
+        Only the tests at the start use this, so the skipped events do not matter.
+        """
         deadline = time.monotonic() + _SELF_TEST
         event: Event | None = None
         while event is None or not is_awaited(event):

@@ -58,7 +58,11 @@ class ProcessFiles:
             return None
 
     def stat(self) -> Stat | None:
-        """Return the fields of `stat`; None if the process has ended. Raise Hangs."""
+        """Return the fields of /proc/PID/stat; None if the process has ended.
+
+        The read can wait for the end of an exec. Raise Hangs if it already hangs in another thread, or if too
+        many reads wait.
+        """
         return parse_stat(guarded(self._name("stat"), lambda: self.content("stat")) or b"")
 
     def stat_or_none(self) -> Stat | None:
@@ -83,7 +87,12 @@ class ProcessFiles:
             return None
 
     def memory(self, name: str, *, announced: bool = False) -> bytes | None:
-        """Return `cmdline` or `environ`; None if it cannot be read. Raise Hangs."""
+        """Return `cmdline` or `environ`, which the kernel reads from the process's memory; None on failure.
+
+        Such a read can block. Raise Hangs if it already hangs in another thread, or if too many reads wait.
+        `announced` says that the kernel has just reported the exec. Such a process hardly ever hangs, so it
+        is read even while more reads wait.
+        """
         limit = LIMIT_ANNOUNCED if announced else self._limit()
         return guarded(self._name(name), lambda: self.content(name), self._program, limit)
 
@@ -96,7 +105,12 @@ class ProcessFiles:
             return []
 
     def _limit(self) -> int:
-        """Return the number of waiting reads at which no read of this process's memory begins any more."""
+        """Return the number of waiting reads at which no read of this process's memory begins any more.
+
+        Each read that hangs occupies one of a limited number of threads. So as more reads wait, blocked
+        processes are given up first, then those that already ran when LIMIT_OLD was reached. The last threads
+        stay free for programs that the owner starts now.
+        """
         count = waiting()
         if count < LIMIT_OLD:
             _OLD.pop(self.root, None)
@@ -121,6 +135,7 @@ class ProcessFiles:
         return f"{self.root}/{self.pid}/{name}"
 
     def _path(self, name: str) -> str:
+        """Return the path for opening a file: relative to the descriptor `folder` if there is one."""
         return self._name(name) if self.folder is None else name
 
 
@@ -159,5 +174,10 @@ def _read(descriptor: int) -> bytes:
 
 
 def _refuse_exhaustion(error: OSError) -> None:
+    """Raise the error again if the agent itself has run out of descriptors or memory.
+
+    Callers take other errors for a process that has ended. With these errors, the agent would then match
+    nothing.
+    """
     if error.errno in _EXHAUSTED:
         raise error

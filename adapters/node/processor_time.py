@@ -53,7 +53,11 @@ def _counted(mount: Path, pattern: str) -> dict[Path, float]:
 
 
 def _times(top: Path, pattern: str, name: str, before: str, units: float) -> dict[Path, float]:
-    """Return the processor seconds of each matching group in one hierarchy. See `_COUNTERS`."""
+    """Return the processor seconds of each cgroup below `top` that matches a glob pattern.
+
+    The counter is in the group's file `name`, on the line that begins with `before`. It has `units` per
+    second.
+    """
     found = {}
     for group in _groups(top, pattern):
         # A group may end while it is read.

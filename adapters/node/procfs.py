@@ -74,7 +74,10 @@ class Procfs:
         announced: bool = False,
         earlier: Earlier | None = None,
     ) -> Examined | None:
-        """Read a process and match it. Return its facts and the result; None if the process has ended.
+        """Read a process, and match it against the owner's programs. Return its facts and the result.
+
+        The result is None if the process has ended. `itself` identifies the agent's own processes, which do
+        not count. `announced` says that the kernel has just reported the exec.
 
         Most processes miss by name, after three files; the others are read completely. After a hit, the
         executable is read again: if an exec has changed it in between, the result is undecided. For a process
@@ -104,7 +107,9 @@ class Procfs:
     def _survivor(self, facts: ProcessFacts, matcher: Matcher, itself: Itself) -> Examined | None:
         """Look for a running child of a process that has ended, and return the match for it; else None.
 
-        The next pids are searched, because the kernel announces no forks.
+        A launcher may fork the owner's program and exit before the agent has read it. A fork that matches is
+        returned itself. For a child with another name, the ended process is matched again as one that has
+        left an orphan. The next pids are searched, because the kernel announces no forks.
         """
         for pid in range(facts.pid + 1, facts.pid + 1 + _YOUNGER):
             other = self._stat(pid)
@@ -121,9 +126,10 @@ class Procfs:
         return None
 
     def with_links(self, facts: ProcessFacts, matcher: Matcher) -> ProcessFacts:
-        """Return the facts with the patterns' paths that link to the executable, as /usr/bin/java to a JDK.
+        """Return the facts with those configured program paths that are links to the process's executable.
 
-        A path on a dead mount cannot be resolved. It counts as such a link, because in doubt the owner wins.
+        So the pattern /usr/bin/java matches a process of the JDK to which it links. A path on a dead mount
+        cannot be resolved. It counts as such a link, because in doubt the owner wins.
         """
         links = []
         hangs = facts.hangs
@@ -138,6 +144,7 @@ class Procfs:
         return attrs.evolve(facts, links=tuple(links), hangs=hangs) if links else facts
 
     def _real_path(self, path: bytes) -> bytes | None:
+        """Resolve the links in a path as the host sees it, also from a pod; None for a loop of links."""
         # In a pod, / belongs to the image. Without the right to read the root of process 1, this is no pod.
         host = os.fsencode(f"{self.root}/1/root")
         return real_path(path, host if os.access(host, os.X_OK) else b"")
@@ -152,7 +159,10 @@ class Procfs:
         return f"{self.root} hides the processes of other users (hidepid); run as root, or add CAP_SYS_PTRACE"
 
     def kubernetes_process(self, last: NamedProcess | None = None) -> NamedProcess | None:
-        """Return a kubelet or a process of a pod. While `last` runs, no other process is read."""
+        """Return a kubelet or a process of a pod; None if Kubernetes does not run on this host.
+
+        `last` is the previous result. While that process runs, no other is read.
+        """
 
         def find() -> NamedProcess | None:
             for pid in [last.pid, *self.pids()] if last else self.pids():
@@ -214,7 +224,10 @@ class Procfs:
             return 0
 
     def itself(self) -> Itself:
-        """Return this process, its threads and its ancestors; `NOBODY` if this proc does not show it."""
+        """Return this process, its threads and its ancestors; `NOBODY` if this proc does not show it.
+
+        The matcher needs these, so that it does not take the agent's own processes for the owner's programs.
+        """
         pid = self.own_pid()
         own = self.read(pid) if pid else None
         if own is None:
@@ -230,7 +243,11 @@ class Procfs:
     def _complete(
         self, facts: ProcessFacts, files: ProcessFiles, *, with_lineage: bool = True
     ) -> ProcessFacts:
-        """Return the facts with cgroup and ancestors. A pod's process gets ancestors only `with_lineage`."""
+        """Return the facts with cgroup and ancestors. A pod's process gets ancestors only `with_lineage`.
+
+        These cost more reads than the name, and tell whether the process belongs to a pod or to the agent.
+        `exiting` is updated, too.
+        """
         cpuset = files.content("cpuset")
         cgroup = files.content("cgroup")
         # The exit may have begun since the first reading.
@@ -253,6 +270,7 @@ class Procfs:
         )
 
     def _lineage(self, parent: int) -> tuple[int, ...]:
+        """Return the pid `parent`, and the pids of its parent, grandparent and so on."""
         pids: list[int] = []
         while parent > 0 and parent not in pids and len(pids) < _MAX_GENERATIONS:
             pids.append(parent)
@@ -299,7 +317,10 @@ def _names(files: ProcessFiles, *, announced: bool = False) -> ProcessFacts | No
 
 
 def _fingerprint(files: ProcessFiles) -> object:
-    """Return the command line; if that read hangs, the start time, name and executable instead."""
+    """Return the command line; if that read hangs, the start time, name and executable instead.
+
+    The polling detector compares this value between two scans, to notice an exec.
+    """
     try:
         return files.memory("cmdline")
     except Hangs:

@@ -30,7 +30,7 @@ def open_pyroute2(own_pid: int) -> ProcConnector:
 
 
 def decode(message: bytes) -> Event | None:
-    """Return the event in a datagram, as `proc_events.decode` does."""
+    """Return the process event in a datagram, using pyroute2; None if it is unreadable or not needed."""
     try:
         return _event(message)
     except Exception:  # noqa: BLE001 - pyroute2 raises many types, for a short message or a name that is not UTF-8
@@ -38,6 +38,7 @@ def decode(message: bytes) -> Event | None:
 
 
 def _event(message: bytes) -> Event | None:
+    """Parse a datagram with pyroute2 into an exec, a renaming or an acknowledgement; else None."""
     (parsed,) = _MARSHAL.parse(message)
     if parsed["what"] == PROC_EVENT_EXEC:
         return Exec(parsed["process_tgid"])

@@ -51,7 +51,11 @@ def installed_unit(root: str) -> str:
 
 
 def has_own_view() -> bool:
-    """Whether an administrator's drop-in changes which files the agent's service can read, or uses."""
+    """Whether an administrator's drop-in changes which files the agent's service can read, or uses.
+
+    If so, the installer cannot tell whether the service can read its kubeconfig, and warns instead of
+    refusing.
+    """
     setting = re.compile(
         rb"(?m)^\s*(ProtectHome|PrivateTmp|Bind(ReadOnly)?Paths|Environment.*KUBECONFIG)\s*="
     )

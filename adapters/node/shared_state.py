@@ -8,7 +8,11 @@ from fivespot.core.agent.resources.own_pods import OwnPods, own_pods_in
 
 
 def read_own_pods(path: Path) -> OwnPods:
-    """Return the Node's own pods; none if the file is missing or damaged."""
+    """Return the Node's own pods; none if the file is missing or damaged.
+
+    The agent writes this file, so that `owner-first` can tell these pods from those that borrow the host,
+    which give up their memory first.
+    """
     return read_state(path, _own_pods, "each pod counts as a borrower's until the next list") or OwnPods()
 
 
@@ -20,6 +24,7 @@ def read_shortage(path: Path) -> str:
 
 
 def _own_pods(content: bytes) -> OwnPods:
+    """Parse the file with the Node's own pods. Wrong types raise an error, so it counts as damaged."""
     for uid in typed(json.loads(content)["uids"], list):
         typed(uid, str)
     return own_pods_in(content.decode())

@@ -59,7 +59,8 @@ class Inhibitor:
 def block_sleep(why: str, *, blocks_idle: bool = False) -> Inhibitor:
     """Take a lock that prevents an idle suspend, and return it.
 
-    Root, and a user with an administrator's password, can still suspend the host.
+    Root, and a user with an administrator's password, can still suspend the host. logind shows `why` to
+    users. With `blocks_idle`, also take an idle lock, which stops Plasma's idle timer.
     """
     with connected("logind", descriptors=True) as bus, ExitStack() as taken:
         try:
@@ -79,7 +80,10 @@ def block_sleep(why: str, *, blocks_idle: bool = False) -> Inhibitor:
 
 
 def delay_stops() -> Inhibitor:
-    """Take a lock that delays a suspend and a shutdown until its release, at most for InhibitDelayMaxSec."""
+    """Take a lock that delays a suspend and a shutdown until its release, at most for InhibitDelayMaxSec.
+
+    The agent uses the delay to let pods end, and to set the timer for the next wake.
+    """
     with connected("logind", descriptors=True) as bus:
         try:
             return Inhibitor((_inhibit(bus, "sleep:shutdown", _WHY_DELAY, "delay").to_raw_fd(),))
@@ -114,7 +118,7 @@ def _subscribed_signals() -> Iterator[StopSignal]:
 
 
 def lid() -> Lid:
-    """Return the state of the lid."""
+    """Return the state of a laptop's lid. A closed lid that is set to cause no sleep counts as open."""
     with connected("logind") as bus:
         logind = manager(bus)
         if not value_of(bus, logind, "LidClosed"):
@@ -149,4 +153,8 @@ def suspend() -> None:
 
 
 def _inhibit(bus: DBusConnection, what: str, why: str, mode: str) -> FileDescriptor:
+    """Take an inhibitor lock from logind, and return the descriptor that holds it until it is closed.
+
+    `what` names the operations, such as `sleep:shutdown`, and `mode` says whether to block or delay them.
+    """
     return call(bus, manager(bus), "Inhibit", "ssss", what, "5-Spot", why, mode)[0]

@@ -24,6 +24,11 @@ class SwapBans:
     """
 
     def __init__(self, groups: MemoryGroups, state: Path) -> None:
+        """Prepare to keep cgroups out of swap. The folder `state` keeps their original settings.
+
+        `_banned` is the last applied request, and `_due` the time to search for new groups. `_samples` are a
+        few bans that are read to notice that a reload of systemd has lifted them.
+        """
         self._groups = groups
         self._originals = Originals(state / "swap.json")
         self._banned: Mapping[str, Party] | None = None
@@ -32,6 +37,10 @@ class SwapBans:
 
     def hold(self, banned: Mapping[str, Party]) -> Values:
         """Keep these groups out of swap, restore the others, and return the changes.
+
+        The kernel then drops page cache instead of swapping their programs. `banned` says of each cgroup
+        whether it is the owner's or a pod's. The same request is applied again only after an interval, to
+        find new groups, or if a reload of systemd has lifted a ban.
 
         Raises:
             FivespotError: a value is refused.
@@ -73,6 +82,7 @@ class SwapBans:
         return [] if self._groups.is_v2 else [group, *self._groups.groups_in(group)]
 
     def _write(self, setting: Setting, value: int | None) -> None:
+        """Write a cgroup's swap setting; None means no limit. A group that has gone is no error."""
         with contextlib.suppress(FileNotFoundError):
             (self._groups.top / setting.group / setting.name).write_text(
                 "max" if value is None else str(value)

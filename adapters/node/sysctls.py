@@ -21,6 +21,12 @@ class Sysctls:
     """
 
     def __init__(self, state: Path, root: Path) -> None:
+        """Prepare to restore the sysctls that a kubelet sets and leaves behind on the host.
+
+        The folder `state` keeps the original values, and `root` has the host's /proc, /etc and /boot. `_last`
+        is the last reading, `_before` the reading before a kubelet set its values, and `_kubelet` the path of
+        that process's `stat`.
+        """
         self._root = root
         self._originals = Originals(state / "sysctls.json", OF_KUBELET)
         self._files = {setting: root / "proc/sys" / setting.group / setting.name for setting in OF_KUBELET}
@@ -29,11 +35,17 @@ class Sysctls:
         self._kubelet = ""
 
     def hold(self) -> Values:
-        """Restore the values if the kubelet has gone, and return them. Raise FivespotError on a refusal."""
+        """Restore the sysctls that a kubelet has set if it has gone, and return the written values.
+
+        The service calls this periodically, which also records the original values. Raise FivespotError if
+        the kernel refuses a value.
+        """
         return self._apply(leaving=False, pods_run=True)
 
     def restore(self, *, pods_run: bool) -> Values:
-        """Restore the values for the last time, unless a kubelet still runs pods, and return them.
+        """Restore the sysctls that a kubelet has set, unless it still runs pods. Return the written values.
+
+        The service calls this when it stops, so the stored original values are dropped.
 
         Raises:
             FivespotError: a value is refused.
@@ -41,7 +53,11 @@ class Sysctls:
         return self._apply(leaving=True, pods_run=pods_run)
 
     def _apply(self, *, leaving: bool, pods_run: bool) -> Values:
-        """Record the originals when a kubelet has set its values, and restore them unless it runs pods."""
+        """Record the originals when a kubelet has set its values, and restore them unless it runs pods.
+
+        Return the written values. With `leaving`, the service stops, so the originals are not kept. If the
+        values before the kubelet's were never seen, those of a boot count as the originals.
+        """
         texts = {setting: kernel_text(file) for setting, file in self._files.items()}
         current = {setting: int(text) for setting, text in texts.items() if text}
         originals = self._originals.values

@@ -25,22 +25,31 @@ class WaitingFile:
     scope: str
 
     def read(self) -> tuple[Match, ...]:
-        """Return the matches; none if the file is missing, damaged, or of another boot or Node."""
+        """Return the stored matches: causes to request the host back, kept across a restart of the agent.
+
+        There are none if the file is missing, damaged, or of another boot or Node.
+        """
         return read_state(self.path, self._matches, "a request that was waiting is lost") or ()
 
     def write(self, matches: Sequence[Match]) -> None:
-        """Store the matches, or delete the file if there are none. Raise OSError if that fails."""
+        """Store the matches, or delete the file if there are none. Raise OSError if that fails.
+
+        A match is a cause to request the host back, such as a started program. The file keeps it across a
+        restart of the agent.
+        """
         stored = {"scope": self.scope, "matches": [attrs.asdict(match) for match in matches]}
         write_state(
             self.path, json.dumps(stored, default=datetime.isoformat).encode() if matches else None, 0o600
         )
 
     def _matches(self, content: bytes) -> tuple[Match, ...]:
+        """Parse the stored causes to request the host back; none if they are of another boot or Node."""
         stored = json.loads(content)
         return tuple(map(_match, stored["matches"])) if stored["scope"] == self.scope else ()
 
 
 def _match(it: Any) -> Match:
+    """Build a Match, a cause to request the host back, from stored JSON. Raise an error if it is damaged."""
     return Match(
         reason=typed(it["reason"], str),
         executable=typed(it["executable"], str),
@@ -52,6 +61,9 @@ def _match(it: Any) -> Match:
 
 def read_keep(folder: Path) -> Keep | None:
     """Return the stored keep; None if there is none. Raise OSError if that fails.
+
+    The file `WAITING_NAME` has only the end of a keep that is not yet written to the Node. `RECORD_NAME` has
+    the full record, whose `node_uid` is set once the Node has the keep.
 
     An agent of 0.4.0 writes only the file `WAITING_NAME`. If that differs from the full record, its time is
     used.
@@ -82,7 +94,10 @@ def _keep(content: bytes) -> Keep:
 
 
 def write_keep(folder: Path, keep: Keep | None) -> None:
-    """Store the keep, or delete its files. Raise OSError if that fails."""
+    """Store the keep, or delete its files. Raise OSError if that fails.
+
+    Until the Node has the keep, its end is also in the file `WAITING_NAME`, which agents of 0.4.0 read.
+    """
     if keep is None:
         write_state(folder / RECORD_NAME, None)
     else:

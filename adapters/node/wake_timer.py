@@ -44,7 +44,7 @@ def set_timer(at: datetime | None) -> None:
 
 
 def has_timer() -> bool:
-    """Whether systemd is known to have the timer."""
+    """Whether the timer that wakes the host is active in systemd; False if systemd cannot be asked."""
     try:
         with connected("systemd") as bus:
             return _state(bus, TIMER) == "active"
@@ -53,6 +53,10 @@ def has_timer() -> bool:
 
 
 def _start(bus: DBusConnection, at: datetime) -> None:
+    """Create the transient systemd timer that wakes the host from a suspend at `at`.
+
+    Wait until it is active, and raise BusError if it does not start.
+    """
     timer = [
         *_COMMON,
         ("TimersCalendar", ("a(ss)", [("OnCalendar", f"{at.astimezone(UTC):%Y-%m-%d %H:%M:%S} UTC")])),

@@ -30,7 +30,11 @@ SHORTAGE: Final = "memory-shortage"
 
 
 def in_force(state: Path = STATE) -> bool:
-    """Whether the pods of this host have the low weight and the memory limit now. In a pod, this is False."""
+    """Whether the pods of this host have the low weight and the memory limit now. In a pod, this is False.
+
+    The service `owner-first` sets these so that the owner's programs come first, and reports it by flag files
+    in `state`.
+    """
     return (state / _IN_FORCE).is_file() and not (state / NO_LIMIT).is_file()
 
 
@@ -51,6 +55,11 @@ class Weights:
     def __init__(
         self, groups: Mapping[str, Party], state: Path, mount: Path = Path("/sys/fs/cgroup")
     ) -> None:
+        """Prepare to set the CPU and I/O weights of cgroups, so that the owner's programs come before pods.
+
+        `groups` says of each cgroup whether it has pods or the owner's programs. The folder `state` keeps the
+        original weights. Groups that an earlier process has changed are added, so that they can be restored.
+        """
         self._state = state
         self._mount = mount
         self._is_v2 = (mount / "cgroup.controllers").exists()
@@ -65,7 +74,10 @@ class Weights:
         self._settled: object = None
 
     def hold(self) -> Values:
-        """Set the weights that differ, and return them. The owner's weight is raised only while a pod runs.
+        """Give the pods' cgroups a low weight and the owner's a high one, and return the changed values.
+
+        The owner's weight is raised only while a pod runs. The service calls this periodically, because
+        systemd and the kubelet rewrite the weights.
 
         Raises:
             FivespotError: a weight is refused. The others are set.
@@ -82,7 +94,12 @@ class Weights:
         return self._apply(frozenset())
 
     def _apply(self, parties: frozenset[Party]) -> Values:
-        """Set the weights of `parties`, restore those of the others, and return the written values."""
+        """Set the weights of `parties`, restore those of the others, and return the written values.
+
+        A party is the pods or the owner. If nothing has changed since a call that wrote nothing, this returns
+        at once. Otherwise it also updates the flag file that tells the agent whether the pods have the low
+        weight.
+        """
         files = self._read_files()
         slices = self._slices()
         # A call of systemctl costs ten times as much as reading all files.
@@ -116,10 +133,12 @@ class Weights:
         ]
 
     def _read_files(self) -> Values:
+        """Return the current weights in the cgroups' files, without those that are missing."""
         values = {setting: parse_weight(kernel_text(path)) for setting, path in self._files.items()}
         return {setting: value for setting, value in values.items() if value is not None}
 
     def _read_properties(self, slices: list[str]) -> Values:
+        """Return the CPUWeight and IOWeight that systemd has for each of these slices; None if unset."""
         values = {}
         for group in slices:
             for line in systemctl(
@@ -130,6 +149,7 @@ class Weights:
         return values
 
     def _write(self, setting: Setting, value: int | None) -> None:
+        """Set one weight: in the cgroup's file, or else as a property of its systemd slice until a reboot."""
         if setting in self._files:
             self._files[setting].write_text(str(value))
         else:

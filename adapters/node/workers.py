@@ -33,6 +33,7 @@ class _Read:
 
     @property
     def hangs(self) -> bool:
+        """Whether this read of a file has not returned within DEADLINE seconds."""
         return not self.ended and time.monotonic() - self.begun > DEADLINE
 
 
@@ -50,6 +51,7 @@ class _Attempt(Generic[T]):
     value: T
 
     def __init__(self, function: Callable[[], T]) -> None:
+        """Queue one run of `function` for a worker thread. The lock `running` is held until it has ended."""
         self.function = function
         self.error: Exception | None = None
         self.read: _Read | None = None
@@ -60,6 +62,7 @@ class _Attempt(Generic[T]):
         _POOL.start(self)
 
     def run(self) -> None:
+        """Call the function in this worker thread, and keep its value or its error for the waiting caller."""
         _CURRENT.attempt = self
         self.is_queued = False
         try:
@@ -72,6 +75,7 @@ class Job(Generic[T]):
     """A function that runs in a worker. It may run several times, so it should only read."""
 
     def __init__(self, function: Callable[[], T]) -> None:
+        """Start `function` in a worker thread, so that a read of /proc that hangs cannot block the caller."""
         self.begun = time.monotonic()
         self._attempt = _Attempt(function)
 
@@ -81,7 +85,11 @@ class Job(Generic[T]):
         return self._attempt.is_queued
 
     def wait(self, seconds: float) -> bool:
-        """Wait at most `seconds`, and return whether the job has a result. Restart it if its read hangs."""
+        """Wait at most `seconds`, and return whether the job has a result. Restart it if its read hangs.
+
+        The stuck thread stays behind, and in the new run that read raises Hangs. A run that has ended with
+        Busy, because another thread was in the same read, restarts when that read ends or hangs.
+        """
         attempt = self._attempt
         if finished := attempt.running.acquire(timeout=seconds):
             attempt.running.release()
@@ -102,9 +110,10 @@ class Job(Generic[T]):
 
 
 def call(function: Callable[[], T]) -> T:
-    """Run a function that uses `guarded` as a job, and return its value. Inside a job, call it directly.
+    """Run a function in a worker thread, so that no `guarded` read in it blocks the caller for ever.
 
-    Each read that begins to hang delays the result by DEADLINE.
+    Return its value. Inside a worker thread, call the function directly. Each read that begins to hang delays
+    the result by DEADLINE.
     """
     return function() if _CURRENT.attempt is not None else Job(function).result()
 
@@ -117,7 +126,10 @@ def waiting() -> int:
 def guarded(
     name: str, read: Callable[[], T], subject: Callable[[], object] = bool, limit: int = MAX_WORKERS
 ) -> T:
-    """Return the value of a read that can hang. Call this in a job.
+    """Return the value of a read that can hang. Call this in a worker thread, through `Job` or `call`.
+
+    The read is registered while it runs, so that no second thread gets stuck in the same one. Busy means that
+    another thread is in it. Hangs means that it hangs there, or that too many reads wait.
 
     Args:
         name: identifies the read, for example by its path.
@@ -164,6 +176,7 @@ class _Pool:
         self._workers = 0
 
     def start(self, attempt: _Attempt[Any]) -> None:
+        """Queue a run of a job, and wake an idle worker thread for it, or start one if the limit allows."""
         with self._lock:
             self._queue.append(attempt)
             if self._idle:
@@ -177,6 +190,11 @@ class _Pool:
                         raise
 
     def _work(self) -> None:
+        """Run queued jobs in this thread, and tell each waiting caller when its job has ended.
+
+        With an empty queue, sleep on the lock `wake` until `start` releases it. If enough workers are idle
+        already, end the thread.
+        """
         wake = threading.Lock()
         attempt = None
         wake.acquire()

@@ -36,6 +36,11 @@ class Prometheus:
         ca_file: Path | None = None,
         tenant: str | None = None,
     ) -> None:
+        """Open an HTTP session for the Prometheus server at the base URL `url`.
+
+        `token_file` has a bearer token, and `ca_file` the authorities to trust instead of the system's. Both
+        are read at each query. `tenant` is the X-Scope-OrgID that Mimir requires.
+        """
         self._url = url.rstrip("/")
         self._token_file = token_file
         self._ca_file = ca_file
@@ -61,7 +66,11 @@ class Prometheus:
         return await self.query(query.text, hold_if_empty=query.hold_if_empty)
 
     async def query(self, query: str, *, hold_if_empty: bool = False) -> bool:
-        """Return whether a PromQL query counts as true. Raise QueryError without a true or false answer."""
+        """Return whether a PromQL query counts as true. Raise QueryError without a true or false answer.
+
+        With `hold_if_empty`, an empty result is such an error instead of false, so the schedule keeps its
+        last answer.
+        """
         try:
             # POST, since a query may be longer than proxies accept in a URL.
             async with self._session.post(
@@ -123,6 +132,7 @@ class Prometheus:
 
 
 async def _body(response: aiohttp.ClientResponse) -> bytes:
+    """Read a response's body. Raise QueryError if it is too large, before it fills the memory."""
     body = bytearray()
     async for piece in response.content.iter_any():
         body += piece

@@ -33,13 +33,23 @@ class Agents(Worker):
     def __init__(
         self, child: Gateway, clock: Clock, owners: Mapping[str, SimulatedOwner], real_agents: Container[str]
     ) -> None:
+        """Prepare to imitate the node agents of the cluster `child`.
+
+        `owners` has the simulated owner of each plain Node, by the Node's name. The Nodes in `real_agents`
+        are skipped, because a real agent answers for them.
+        """
         super().__init__(clock, (child, CONFIG_MAPS), (child, NODES))
         self._child = child
         self._owners = dict(owners)
         self._real_agents = real_agents
 
     async def reconcile(self, resource: Resource, body: Object) -> None:
-        """Write a heartbeat or a request on a Node that owns a ConfigMap."""
+        """Write on a Node the heartbeat or request that its agent would write now.
+
+        `body` is the Node or its agent's ConfigMap. Nothing is written for a Node without that ConfigMap, or
+        with a real agent. The annotation OWNER_PRESENT says whether the simulated owner is there. The Node is
+        requeued for the time at which the owner counts as away.
+        """
         name = body["metadata"]["name"].removeprefix(AGENT_CONFIG_PREFIX if resource == CONFIG_MAPS else "")
         if name in self._real_agents or (found := self._seen.get((NODES, "", name))) is None:
             return

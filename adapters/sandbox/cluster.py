@@ -53,7 +53,9 @@ class Cluster:
     def serve_kinds(self, documents: Iterable[Mapping[str, Any]], allowed: AllowedGroups) -> None:
         """Serve the kinds of 5-Spot and Cluster API, and those of its providers that the documents contain.
 
-        The latter are served in v1beta1, in v1beta2, and in every version that a document names.
+        The latter are served in v1beta1, in v1beta2, and in every version that a document names. This
+        installs their CRDs, and makes the server refuse invalid objects of 5-Spot. `allowed` has the API
+        groups of the bootstrap and infrastructure providers.
         """
         versions: dict[tuple[str, str], set[str]] = {}
         groups = {*allowed.bootstrap, *allowed.infrastructure}
@@ -71,6 +73,8 @@ class Cluster:
 
     def apply(self, documents: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
         """Create objects as `kubectl apply` does. Return those whose kind the server does not serve.
+
+        CRDs and namespaces come first. An object that exists already is left as it is.
 
         Raises:
             Refused: the server refuses an object.
@@ -112,7 +116,8 @@ async def run_stand_ins(
 ) -> None:
     """Act as Cluster API, its providers and the hosts, until cancelled.
 
-    The Nodes in `owners` stay registered. Those in `real_agents` need no stand-in for their agent.
+    The Nodes in `owners` stay registered. Those in `real_agents` need no stand-in for their agent. `delays`
+    says how long a simulated host takes to be provisioned, to join and to be removed.
     """
     kubelets = Kubelets(gateway, clock, join=delays.join.total_seconds())
     for name in owners:

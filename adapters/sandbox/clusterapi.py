@@ -51,6 +51,11 @@ class ClusterApi(Worker):
         provision: float,
         remove: float,
     ) -> None:
+        """Prepare to imitate Cluster API for the Machines in `gateway`, whose Nodes join the cluster `child`.
+
+        `hosts` starts and stops their kubelets. `provision` and `remove` are the seconds that a host takes to
+        start and to be removed.
+        """
         super().__init__(clock, (gateway, MACHINES))
         self._gateway = gateway
         self._child = child
@@ -61,7 +66,11 @@ class ClusterApi(Worker):
         self._first_namespace: dict[str, str] = {}
 
     async def reconcile(self, resource: Resource, body: Object) -> None:
-        """Reconcile a Machine once."""
+        """Take a Machine one step further, as Cluster API would.
+
+        A new Machine gets its finalizer, and a Node after the provisioning delay. A deleted one is taken down
+        after the removal delay, once its Node has no volumes attached.
+        """
         meta = body["metadata"]
         namespace = meta["namespace"]
         name = meta["name"]
@@ -136,7 +145,10 @@ class ClusterApi(Worker):
         await self._gateway.merge_patch(MACHINES, namespace, name, {"status": status}, subresource="status")
 
     def _node_of(self, namespace: str, name: str) -> str:
-        """Return the name of a host's Node. Two namespaces may have machines with the same name."""
+        """Return the name of a host's Node. Two namespaces may have machines with the same name.
+
+        The first namespace that uses a name gets it unchanged; the others get their namespace as a prefix.
+        """
         first = self._first_namespace.setdefault(name, namespace)
         return name if first == namespace else f"{namespace}-{name}"
 

@@ -32,6 +32,10 @@ class Kubelets(Worker):
     """
 
     def __init__(self, child: Gateway, clock: Clock, *, join: float) -> None:
+        """Prepare to imitate the kubelets of the cluster `child`. A new Node is Ready after `join` seconds.
+
+        `_ready_at` has the monotonic time from which the Node of each running host is Ready.
+        """
         super().__init__(clock, (child, PODS), (child, NODES))
         self._child = child
         self._join = join
@@ -48,7 +52,10 @@ class Kubelets(Worker):
             await self._child.create(NODES, None, node)
 
     def mark_running(self, name: str) -> None:
-        """Run the kubelet of a plain Node. Call this before `run`."""
+        """Count the host of a Node that stays registered as running, so that the Node is Ready at once.
+
+        Call this before `run`.
+        """
         self._ready_at[name] = self._clock.monotonic()
 
     async def switch_off(self, name: str) -> None:
@@ -83,6 +90,7 @@ class Kubelets(Worker):
         await self._say_ready(name, "True")
 
     async def _say_ready(self, name: str, ready: str) -> None:
+        """Write a Node's status as its kubelet would, with `ready` as the status of the condition Ready."""
         condition = {"type": "Ready", "status": ready, "reason": "StandIn", "message": ""}
         known = {"kubeletVersion": VERSION, "machineID": f"machine-{name}", "systemUUID": f"system-{name}"}
         status = {"nodeInfo": EMPTY_NODE_INFO | known, "conditions": [condition]}

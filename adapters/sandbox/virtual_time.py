@@ -73,11 +73,15 @@ class VirtualClock:
             self._sleepers.remove(sleeper)
 
     def until_next(self) -> float | None:
-        """Return the seconds until the next sleeper's deadline, or None without a sleeper."""
+        """Return the seconds until the next sleeper's deadline, or None without a sleeper.
+
+        A sleeper is a task that waits in `sleep_until`. The event loop advances the clock this far when idle.
+        """
         left = [seconds_until(self, when) for when, sleeper in self._sleepers if not sleeper.done()]
         return min(left, default=None)
 
     def _wake(self) -> None:
+        """Wake the tasks in `sleep_until` whose deadline has come, the earliest deadline first."""
         due = [(left, it) for when, it in self._sleepers if (left := seconds_until(self, when)) <= 0]
         for _, sleeper in sorted(due, key=lambda entry: entry[0]):
             if not sleeper.done():
@@ -92,6 +96,11 @@ class IdleSelector(selectors.DefaultSelector):
     """
 
     def __init__(self, clock: VirtualClock, speed: float | None) -> None:
+        """Create a selector that advances `clock` while the event loop has nothing else to do.
+
+        `speed` is virtual seconds per real second; 0 stops the clock, and None jumps to the next deadline.
+        `threads` is set later to anyio's thread limiter, because the clock must wait for busy threads.
+        """
         super().__init__()
         self.threads: CapacityLimiter | None = None
         self._clock = clock
@@ -103,7 +112,11 @@ class IdleSelector(selectors.DefaultSelector):
         self._real, self._virtual = time.monotonic(), self._clock.monotonic()
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
-        """Return the sockets that are ready. If there are none, advance the clock."""
+        """Return the sockets that are ready. If there are none, advance the clock.
+
+        The sandbox's virtual clock must not move during work, or the controllers would give up. So it stands
+        still while the event loop has callbacks to run, or a thread is busy.
+        """
         if (ready := super().select(0)) or (timeout is not None and timeout <= 0):
             return ready
         # Data from one of our sockets reaches the other at once, or after the kernel has run.
@@ -133,7 +146,11 @@ class IdleSelector(selectors.DefaultSelector):
         return ready
 
     def _behind(self, speed: float) -> float:
-        """Return the seconds by which the clock is late."""
+        """Return the virtual seconds by which the clock lags behind real time multiplied by `speed`.
+
+        The clock pauses during work, and catches up afterwards. A lag beyond _CATCH_UP real seconds is
+        dropped, by moving the reference times `_real` and `_virtual`.
+        """
         now = time.monotonic()
         clock = self._clock.monotonic()
         behind = self._virtual + (now - self._real) * speed - clock
@@ -148,6 +165,7 @@ class _AtOnce(ThreadPoolExecutor):
     """An executor that runs each function in the caller's thread. The clock would not wait for another."""
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
+        """Run the function now in this thread, because the virtual clock would not wait for another."""
         done: Future[T] = Future()
         try:
             done.set_result(fn(*args, **kwargs))
@@ -163,11 +181,16 @@ class VirtualLoop(asyncio.SelectorEventLoop):
     """
 
     def __init__(self, selector: IdleSelector) -> None:
+        """Create a loop whose selector advances the virtual clock, and whose executor uses no threads."""
         super().__init__(selector)
         self.set_default_executor(_AtOnce())
 
     async def sock_connect(self, sock: socket.socket, address: Any) -> None:
-        """Connect a socket to an address of this machine. Raise OSError for another machine's."""
+        """Connect a socket to an address of this machine. Raise OSError for another machine's.
+
+        A user may apply a real cluster's kubeconfig to the sandbox. No controller here may act on that
+        cluster.
+        """
         if sock.family != socket.AF_UNIX and not ipaddress.ip_address(address[0]).is_loopback:
             raise OSError(
                 errno.EACCES, f"{address[0]} is not this machine, and the sandbox connects to no other"
@@ -180,7 +203,11 @@ def run(
     selector: IdleSelector,
     loop: Callable[[], VirtualLoop] | None = None,
 ) -> T:
-    """Run a coroutine in its own event loop, which advances the selector's clock."""
+    """Run a coroutine in its own event loop, which advances the selector's clock.
+
+    The selector is told of anyio's worker threads, so that the virtual clock waits for them. `loop` makes
+    another event loop than the default VirtualLoop.
+    """
 
     async def watched() -> T:
         selector.threads = anyio.to_thread.current_default_thread_limiter()

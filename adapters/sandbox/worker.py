@@ -21,6 +21,10 @@ class Worker(ABC):
     """Reconciles objects of some kinds: after each change, and again after an error."""
 
     def __init__(self, clock: Clock, *watched: tuple[Gateway, Resource]) -> None:
+        """Prepare a simple controller for the `watched` kinds, each with the client of its cluster.
+
+        `_seen` caches the last state of each object, by kind, namespace and name.
+        """
         self._clock = clock
         self._watched = watched
         self._seen: dict[Item, Object] = {}
@@ -31,7 +35,7 @@ class Worker(ABC):
         """Reconcile one object. `body` is the state that the watch has last reported."""
 
     async def run(self) -> None:
-        """Work until cancelled."""
+        """Watch the kinds of this controller, and reconcile each object that changes, until cancelled."""
         async with asyncio.TaskGroup() as group:
             for gateway, resource in self._watched:
                 mark = partial(self._mark, resource)
@@ -55,6 +59,7 @@ class Worker(ABC):
             self._queue.add(item)
 
     async def _work(self) -> None:
+        """Reconcile the queued objects one after the other. After an API error, retry with back-off."""
         while (item := await self._queue.get()) is not None:
             try:
                 if (body := self._seen.get(item)) is not None:

@@ -30,12 +30,21 @@ class Workloads:
     """
 
     def __init__(self, store: ObjectStore) -> None:
+        """Listen to the store's changes, to act as the scheduler, the node and the disruption controller.
+
+        `_planned` says that a pass is scheduled. `_events` has the keys of the Events, oldest first.
+        """
         self._store = store
         self._planned = False
         self._events: deque[Key] = deque()
         store.listen(self._changed)
 
     def _changed(self, change: Revision) -> None:
+        """Schedule one pass over pods, Nodes and disruption budgets after one of them has changed.
+
+        A new Event beyond the limit schedules the deletion of the oldest one. Both run later, because the
+        store calls this in the middle of a write.
+        """
         if change.resource == EVENTS and change.old is None:
             self._events.append(change.key)
             if len(self._events) > _EVENTS_KEPT:
@@ -45,6 +54,7 @@ class Workloads:
             asyncio.get_running_loop().call_soon(self._settle)
 
     def _forget(self, event: Key) -> None:
+        """Delete an old Event if it still exists, so that Events do not fill the sandbox's memory."""
         if self._store.get(EVENTS, event) is not None:
             self._store.remove(EVENTS, event)
 
@@ -66,6 +76,7 @@ class Workloads:
                 self._store.put(BUDGET.label, key, {**budget, "status": status})
 
     def _place_pods(self, nodes: dict[str, Object]) -> None:
+        """Bind each unbound pod to the fitting Ready Node with the fewest pods. Delete pods of gone Nodes."""
         pods = self._store.items(POD.label)
         load = Counter(pod["spec"].get("nodeName") for _, pod in pods)
         for key, pod in pods:

@@ -47,7 +47,7 @@ class FleetGauges:
     _judged: dict[str, _Judged] = attrs.field(factory=dict)
 
     def states(self) -> tuple[State, ...]:
-        """Return the gauges."""
+        """Return the Prometheus gauges that count machines, each with the function that a scrape calls."""
         return (
             State("machines_by_phase", "Number of machines, by phase.", ("phase",), self._by_phase),
             State("machines_active", "Number of machines that are ready.",
@@ -76,15 +76,18 @@ class FleetGauges:
         )  # fmt: skip
 
     def _having(self, counts: Callable[[ScheduledMachineStatus], bool]) -> list[MachineView]:
+        """Return the cached machines whose status satisfies the predicate `counts`."""
         return [view for view in self._machines.values() if counts(view.status)]
 
     def _troubled_by(self, counts: Callable[[_Judged], bool]) -> list[MachineView]:
+        """Return the machines that have troubles, and that satisfy the predicate `counts`."""
         return [each.view for each in self._troubled() if counts(each)]
 
     def _troubled(self) -> list[_Judged]:
         """Return the machines with troubles.
 
         No reconcile runs during a scrape, so only machines that have changed or are late are judged again.
+        The others come from the cache `_judged`. A machine is late from `due`, when its host should be back.
         """
         now = self._clock.now()
         before = self._judged
@@ -101,6 +104,7 @@ class FleetGauges:
         return troubled
 
     def _by_namespace(self, machines: Sequence[MachineView]) -> list[Sample]:
+        """Count these machines by namespace, with a sample for every namespace that was ever seen."""
         # A namespace without machines stays at 0: the query for machine-hours fills gaps with the last value.
         self._namespaces.update(view.metadata.namespace for view in self._machines.values())
         counted = Counter(view.metadata.namespace for view in machines)
@@ -111,6 +115,10 @@ class FleetGauges:
         return [Sample((phase.value,), counted[phase.value]) for phase in Phase]
 
     def _faults(self) -> list[Sample]:
+        """Return the samples of `machine_faults`: the number of faults by namespace, condition and reason.
+
+        A closed Node that is not Ready, as when its host sleeps, counts only as a failure to join.
+        """
         counted = Counter(
             (view.metadata.namespace, each.condition, each.reason)
             for view, troubles, _ in self._troubled()
@@ -120,6 +128,10 @@ class FleetGauges:
         return [Sample(labels, count) for labels, count in counted.items()]
 
     def _late(self) -> int:
+        """Return the number of hosts that should be back with their owners, and are still lent.
+
+        The controller's memory of its last decision counts. For a machine without one, status does.
+        """
         # The leader also knows of a machine whose status cannot be written.
         now = self._clock.now()
         known = sum(
@@ -130,6 +142,11 @@ class FleetGauges:
 
 
 def _fails_to_join(machine: _Judged) -> bool:
+    """Whether a machine counts in the gauge `machines_not_joining`.
+
+    It does if it has a fault or a retry while it joins, or if it is a fault that its closed Node is not
+    Ready.
+    """
     if any(
         _sleeps_closed(machine.view, it) and it.severity >= ReasonSeverity.FAULT for it in machine.troubles
     ):
@@ -149,6 +166,7 @@ def _sleeps_closed(machine: MachineView, found: MachineTrouble) -> bool:
 
 
 def _is_blocked(machine: _Judged) -> bool:
+    """Whether a machine is being given back, and its drain is blocked, has failed or has timed out."""
     return machine.view.status.shutdown is not None and any(it.reason in _BLOCKED for it in machine.troubles)
 
 
@@ -161,6 +179,7 @@ def _lacks_agent(machine: _Judged) -> bool:
 
 
 def _waits_for_owner(status: ScheduledMachineStatus) -> bool:
+    """Whether a machine is not lent, and the rule that decides this is its owner's presence."""
     return status.decided_by == Decider.OWNER.value and not is_lent(status)
 
 

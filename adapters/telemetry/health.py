@@ -17,7 +17,7 @@ class Check:
 
 
 def answer(checks: Sequence[Check], *, verbose: bool) -> tuple[int, str]:
-    """Return the HTTP code and text, in the format of the API server's own /readyz.
+    """Return the HTTP code and text for these readiness checks, like the API server's own /readyz.
 
     Failed checks are always listed. `verbose` lists those that passed, too.
     """

@@ -80,4 +80,5 @@ def careful(text: str) -> str:
 
 
 def _careful(_logger: Any, _method: str, event: MutableMapping[str, Any]) -> MutableMapping[str, Any]:
+    """Remove secrets from each text field of a log record, escape and shorten it; a structlog processor."""
     return {name: careful(value) if isinstance(value, str) else value for name, value in event.items()}

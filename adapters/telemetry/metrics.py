@@ -66,6 +66,7 @@ class _States(Collector):
         self._states = tuple(states)
 
     def collect(self) -> Iterator[Metric]:
+        """Read each gauge's current samples. prometheus_client calls this at each scrape."""
         for state in self._states:
             family = GaugeMetricFamily(f"{PREFIX}_{state.name}", state.help, labels=state.labels)
             for sample in state.read():
@@ -73,6 +74,7 @@ class _States(Collector):
             yield family
 
     def describe(self) -> Iterator[Metric]:
+        """Yield the gauges without samples, so that registering them does not read their values."""
         for state in self._states:
             yield GaugeMetricFamily(f"{PREFIX}_{state.name}", state.help, labels=state.labels)
 
@@ -81,6 +83,11 @@ class Metrics:
     """The metrics of one process, in their own registry."""
 
     def __init__(self) -> None:
+        """Register the counters and histograms of a process, in a registry of their own.
+
+        The series of all known label values start at 0, because `increase()` would miss the first event of a
+        new series.
+        """
         self.registry = CollectorRegistry()
         ProcessCollector(registry=self.registry)
         self._requests = self.counter(
@@ -184,7 +191,10 @@ class Metrics:
         start_at_zero(self._queries, (ANSWERED, FAILED))
 
     def expect_machine(self, machine: MachineView) -> None:
-        """Start the counters of a machine's namespace and kind of schedule, also in a standby."""
+        """Create at 0 the series for a machine's namespace and kind of schedule, also in a standby.
+
+        Otherwise Prometheus' `increase()` would miss their first event.
+        """
         namespace, kind = scope = _scope(machine)
         if scope not in self._expected:
             self._expected.add(scope)
@@ -195,7 +205,7 @@ class Metrics:
             start_at_zero(self._unsteady, [namespace], [kind])
 
     def expect_watch(self, kind: str) -> None:
-        """Start the counters of a kind's watch streams."""
+        """Create at 0 the series of a kind's watch restarts, so that `increase()` sees the first one."""
         start_at_zero(self._restarts, [kind], label_values.WATCH_ENDS)
 
     def watch_state(self, *states: State) -> None:
@@ -203,7 +213,7 @@ class Metrics:
         self.registry.register(_States(states))
 
     def watch_queue(self, queue: str, depth: Callable[[], int]) -> None:
-        """Show how many keys wait in a queue."""
+        """Add a work queue to the metrics of depth and latency. Each scrape calls `depth` for its length."""
         self._queues[queue] = depth
         start_at_zero(self._waited, [queue])
 
@@ -215,7 +225,11 @@ class Metrics:
         )
 
     def watch_part(self, part: str, state: State) -> None:
-        """Add the samples of one part of the process to a gauge that several parts share."""
+        """Add the samples of one part of the process to a gauge that several parts share.
+
+        A name can be registered only once. So the first part registers the gauge, which then reads the
+        `state` of every part at each scrape.
+        """
         parts = self._parts.setdefault(state.name, {})
         if not parts:
             self.watch_state(
@@ -259,7 +273,10 @@ class Metrics:
             self._unresolved.labels(namespace, kind, reason).inc()
 
     def status_written(self, machine: MachineView, tally: Tally) -> None:
-        """Count the changes that one write of a machine's status reports."""
+        """Count the changes that one write of a machine's status reports.
+
+        `tally` says what has happened since the last status, such as the end of a drain or a new reclaim.
+        """
         (namespace, provider_kind) = _scope(machine)
         name = machine.metadata.name
         if tally.killed:
@@ -311,6 +328,7 @@ class Metrics:
         return Counter(f"{PREFIX}_{name}", text, labels, registry=self.registry)
 
     def _depths(self) -> Iterable[Sample]:
+        """Return the current length of each work queue, as the samples of the gauge `queue_depth`."""
         return [Sample((queue,), depth()) for queue, depth in self._queues.items()]
 
     def _histogram(self, name: str, text: str, *labels: str) -> Histogram:
