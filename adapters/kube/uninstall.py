@@ -14,9 +14,10 @@ from fivespot.core.tools.node_cleanup import Cleanup, cleanup_of
 
 
 async def release(gateway: Gateway, resource: Resource, machine: Object, warn: Callable[[str], None]) -> None:
-    """Delete the object without its dependents, and remove our finalizer. The controller may do so, too.
+    """Delete a ScheduledMachine for `5spot uninstall`, but orphan its dependents that have to stay.
 
-    `warn` gets a sentence for each dependent that the user may not orphan.
+    Also remove our finalizer; the controller may do so, too. `warn` gets a sentence for each dependent that
+    the user may not orphan.
     """
 
     async def drop_finalizer(found: Object) -> None:
@@ -40,7 +41,9 @@ async def release(gateway: Gateway, resource: Resource, machine: Object, warn: C
 
 
 async def _disown(gateway: Gateway, machine: Object) -> list[str]:
-    """Orphan the objects that stay, since the garbage collector misses kinds that are new.
+    """Remove the owner reference to a ScheduledMachine from the objects that have to outlive it.
+
+    The garbage collector would orphan them too, but misses kinds that are new.
 
     Returns:
         A sentence for each object that the user may not change.
@@ -84,7 +87,11 @@ async def clean_nodes(
     *,
     dry_run: bool,
 ) -> list[Cleanup]:
-    """Change the Nodes as `cleanup_of` says, and return the changes. A failure does not stop the others.
+    """Remove all of 5-Spot from the plain Nodes, and return each change, or why a Node is spared.
+
+    Only the Nodes of `namespace` are cleaned; None means all. `machines` are those that still exist, and
+    `deleted` has `namespace/name` of each that the command deletes. `dry_run` changes nothing. A failure on
+    one Node does not stop the others.
 
     Raises:
         ApiError: the Nodes cannot be listed.

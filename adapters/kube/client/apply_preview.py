@@ -69,6 +69,9 @@ async def preview_apply(
 
     `old` has the objects of the namespaces in `scopes`, where None means all namespaces. A document of
     another namespace gets no dry run.
+
+    `old` is the fleet that the cluster stores now. The result shows the user what `kubectl apply` with these
+    `flags` would store or refuse.
     """
     found = Preview()
     stored = stored_objects(old)
@@ -79,7 +82,12 @@ async def preview_apply(
     forbidden: dict[object, str] = {}
 
     async def ask(document: Document) -> str:
-        """Record the dry run of one document. Return why its result is uncertain; else an empty text."""
+        """Record the dry run of one document. Return why its result is uncertain; else an empty text.
+
+        Skip a document that a client-side apply would not change. Put the server's result into
+        `found.answers`, and its refusal into `found.refused`. `found.unrecorded` gets the document if the
+        stored object has no last-applied annotation, because a client-side apply then removes no field.
+        """
         label = object_label(document.body)
         manifest = as_manifest(document.body)
         before = stored[label]() if label in stored else None
@@ -105,6 +113,7 @@ async def preview_apply(
         return _TAKEOVER if result.get("spec") != response.get("spec") else ""
 
     async def work() -> None:
+        """Run one of the parallel workers that share the iterator `due`, and note each uncertain result."""
         for document in due:
             if why := await ask(document):
                 found.guessed.setdefault(why, []).append(object_label(document.body))
@@ -127,6 +136,11 @@ def _is_ours(document: Document) -> bool:
 async def _dry_run(
     gateway: Gateway, manifest: Object, last: Any, flags: ApplyFlags, *, exists: bool
 ) -> Object:
+    """Send the request of `kubectl apply` as a dry run, and return the object as it would be stored.
+
+    `last` is the stored object's last-applied configuration, from which a client-side apply computes its
+    patch. Without `exists`, a client-side apply creates the object.
+    """
     group, _, version = manifest["apiVersion"].partition("/")
     resource = await gateway.resolve(group, manifest["kind"], version)
     if flags.server_side:

@@ -20,7 +20,11 @@ class Backoff:
     most: float
 
     def delay(self, failures: int, random: Random) -> float:
-        """Return the seconds to wait after `failures` (1 or more) in a row: half to all of the step."""
+        """Return the seconds to wait after `failures` (1 or more) in a row.
+
+        The delay doubles from `first` up to `most`. Jitter then shortens it by up to half, so that clients do
+        not all retry at the same moment.
+        """
         return doubling_delay(failures, self.first, self.most) * random.uniform(0.5, 1.0)
 
 

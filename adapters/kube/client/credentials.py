@@ -36,6 +36,7 @@ class Token:
     """The bearer token of requests; None for those without one (client certificates)."""
 
     def __init__(self, text: str | None = None) -> None:
+        """Keep a bearer token; None for no token. Raise ValueError if a header cannot contain it."""
         self._text = _one_word(text) if text is not None else None
 
     def current(self) -> str | None:
@@ -43,7 +44,10 @@ class Token:
         return self._text
 
     async def renewed(self, _refused: str | None) -> str | None:
-        """Return the token to send after a 401: a new one, if there is one."""
+        """Return the token with which to repeat a request after a 401.
+
+        A fixed token stays the same. Subclasses fetch a new one in place of `_refused`.
+        """
         return self._text
 
 
@@ -51,6 +55,7 @@ class TokenFile(Token):
     """A token in a file that is replaced at times: a ServiceAccount's, or a kubeconfig's `tokenFile`."""
 
     def __init__(self, path: Path, text: str) -> None:
+        """Start with `text`, the token that was just read from `path`. Later tokens come from that file."""
         super().__init__(text)
         self._path = path
         self._read_at = time.monotonic()
@@ -62,11 +67,12 @@ class TokenFile(Token):
         return self._text
 
     async def renewed(self, _refused: str | None) -> str | None:
-        """The token that is in the file now."""
+        """Read the token file again after a 401, and return its token: it may have been rotated."""
         self._read()
         return self._text
 
     def _read(self) -> None:
+        """Load the bearer token from its file. If that fails, warn and keep the previous token."""
         # The file is small and in memory: reading it takes less time than starting a thread.
         try:
             self._text = _one_word(self._path.read_text())
@@ -79,12 +85,16 @@ class PluginToken(Token):
     """The token of a kubeconfig's exec plugin. `run` runs the plugin again and returns its new token."""
 
     def __init__(self, text: str | None, run: Callable[[], Any]) -> None:
+        """Start with the token `text`. After a 401, `run` runs the exec plugin and returns a new one."""
         super().__init__(text)
         self._run = run
         self._lock = asyncio.Lock()
 
     async def renewed(self, refused: str | None) -> str | None:
-        """Run the plugin once for all requests that were refused with the same token."""
+        """Return a new token from the exec plugin after the server has answered 401 to `refused`.
+
+        The plugin runs only once for all requests that were refused with the same token.
+        """
         async with self._lock:
             if self._text == refused:
                 self._text = await self._run()
@@ -110,6 +120,11 @@ class Credentials:
     """
 
     def __init__(self, context: Context, *, tls: ssl.SSLContext | bool, issued: Issued | None) -> None:
+        """Keep the TLS settings of a kubeconfig context, and choose how its token is renewed.
+
+        A new token comes from the exec plugin, else from the token file; an inline token never changes.
+        `issued` is the output of the plugin's first run, or None without a plugin.
+        """
         self.context = context
         self.tls = tls
         self._issued = issued
@@ -132,7 +147,11 @@ class Credentials:
         return cls(context, tls=await _tls(context), issued=issued)
 
     def outdated(self) -> bool:
-        """Whether a file has changed, or the plugin's credentials expired or have another certificate."""
+        """Return whether the credentials have to be loaded again, which needs a new connection.
+
+        That is so if the kubeconfig or a certificate file has changed, or if the exec plugin's last output
+        has expired or has another client certificate.
+        """
         if (issued := self._issued) is not None:
             expired = issued.expires is not None and issued.expires <= datetime.now(UTC)
             if expired or issued.certificate != self.context.certificate.content:
@@ -141,6 +160,10 @@ class Credentials:
         return self.context.files.changed(but=self.context.token_file)
 
     async def _run_again(self, plugin: Plugin) -> str | None:
+        """Run the exec plugin after a 401, and return its new token; the previous one if the plugin fails.
+
+        The output is kept, so that `outdated` notices its expiry or a new client certificate.
+        """
         try:
             self._issued = await _run(plugin)
         except NoCluster as error:
@@ -158,6 +181,10 @@ class NewestCredentials:
     def __init__(
         self, first: Credentials, reload: Callable[[], Awaitable[Credentials]] | None = None
     ) -> None:
+        """Start with the credentials `first`, which all clients of the account share.
+
+        `reload` reads the kubeconfig again when they are outdated. Without it, they never change.
+        """
         self.current = first
         self._reload = reload
         self._reloading = asyncio.Lock()
@@ -168,7 +195,11 @@ class NewestCredentials:
         self._check_at = 0.0
 
     async def checked(self) -> Credentials:
-        """Return the credentials for the next request: new ones if their files have changed."""
+        """Return the credentials for the next request: new ones if their files have changed.
+
+        The files are checked only every few seconds, and after a 401. If the new credentials cannot be used,
+        keep the previous ones.
+        """
         if self._reload is None or time.monotonic() < self._check_at:
             return self.current
         async with self._reloading:
@@ -187,7 +218,11 @@ class NewestCredentials:
 
 
 async def _run(plugin: Plugin) -> Issued:
-    """Run a plugin with our standard error, and without a time limit: a person may be logging in."""
+    """Run a kubeconfig's exec plugin, and return the credentials that it prints.
+
+    The plugin gets our standard error, and has no time limit: a person may be logging in. Cancelling this
+    call kills it. Raise NoCluster if it fails.
+    """
     try:
         process = await asyncio.create_subprocess_exec(
             *plugin.command,
@@ -210,6 +245,11 @@ async def _run(plugin: Plugin) -> Issued:
 
 
 async def _tls(context: Context) -> ssl.SSLContext | bool:
+    """Return aiohttp's `ssl` argument for the authority and client certificate of a kubeconfig context.
+
+    The library kr8s builds it from a minimal kubeconfig. Raise NoCluster if a certificate or key cannot be
+    used.
+    """
     cluster: Object = {"server": context.server, "insecure-skip-tls-verify": context.insecure}
     user: Object = {}
     for entry, field, pem in (

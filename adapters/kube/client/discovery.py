@@ -35,6 +35,11 @@ class Resolver:
     """
 
     def __init__(self, read: Callable[[str], Awaitable[Object]], monotonic: Callable[[], float]) -> None:
+        """Start with an empty discovery cache.
+
+        `read` GETs a path of the API server and returns its JSON. `monotonic` is the clock by which cached
+        misses expire.
+        """
         self._read = read
         self._monotonic = monotonic
         self._known: dict[_Wanted, _Found] = {}
@@ -78,11 +83,16 @@ class Resolver:
         return entry
 
     def _prune(self) -> None:
+        """Drop expired cache entries and unused locks: users' objects may name countless missing kinds."""
         now = self._monotonic()
         self._known = {wanted: entry for wanted, entry in self._known.items() if now < entry.until}
         self._asking = {wanted: lock for wanted, lock in self._asking.items() if lock.locked()}
 
     async def _find(self, group: str, kind: str, version: str | None) -> Resource | None:
+        """Look up a kind by discovery: in `version` first, then in the group's other versions.
+
+        Return None if no version has the kind.
+        """
         if version is not None and (resource := await self._in_version(group, version, kind)):
             return resource
         for served in await self._versions(group):
@@ -98,6 +108,7 @@ class Resolver:
             return []
 
     async def _in_version(self, group: str, version: str, kind: str) -> Resource | None:
+        """Look up a kind in one group version by discovery; None if that version does not serve it."""
         try:
             return resource_of(await self._read(group_version_path(group, version)), group, version, kind)
         except NotFound:

@@ -72,6 +72,11 @@ class ApiError(RequestFailed):
         details: Mapping[str, Any] | None = None,
         retry_after: float | None = None,
     ) -> None:
+        """Describe a failed request to the API server.
+
+        `status` is the HTTP code, or 0 without a response. `reason`, `message` and `details` come from the
+        server's Status. `retry_after` is the seconds that the server asks to wait.
+        """
         super().__init__(request, status, reason, message)
         self.request = request
         self.status = status
@@ -93,6 +98,7 @@ class ApiError(RequestFailed):
         return self.remedy
 
     def __str__(self) -> str:
+        """Return one message for people: the request, the server's shortened text, the code, the remedy."""
         said = self.message.strip() or self.reason or "no explanation"
         said = said if len(said) <= _SHOWN else f"{said[:_SHOWN]}..."
         code = f" ({self.status} {self.reason}".rstrip() + ")" if self.status else ""
@@ -171,6 +177,10 @@ class Unavailable(ApiError):  # noqa: N818
     """No response came, or a 5xx. If `sent`, the server may have got the request, and applied a write."""
 
     def __init__(self, request: ApiRequest, *, sent: bool = True, **details: Any) -> None:
+        """Describe a request that got no response, or a 5xx. `details` are the arguments of ApiError.
+
+        `sent` is False only if the request cannot have reached the server, so that no write was applied.
+        """
         super().__init__(request, **details)
         self.sent = sent
 
@@ -272,7 +282,10 @@ def error_of(
 
 
 def _seconds(value: object) -> float | None:
-    """Return the seconds if the value is a positive number, else None. No API server sends an HTTP date."""
+    """Parse a Retry-After value. Return its seconds if it is a positive number, else None.
+
+    The header may also be an HTTP date, but no API server sends one.
+    """
     try:
         number = float(value) if isinstance(value, str | int | float) else 0.0
     except ValueError:

@@ -38,7 +38,10 @@ async def read_existing(gateway: Gateway, namespace: str, providers: Sequence[Ma
 
 
 async def require_response(gateway: Gateway) -> None:
-    """Send one small request. Raise FivespotError if the server is down, or does not know the user."""
+    """Send one small request. Raise FivespotError if the server is down, or does not know the user.
+
+    `5spot init` calls this to test the connection. A 403 or a 404 counts as a response.
+    """
     with contextlib.suppress(NotFound, Forbidden):
         await gateway.get(CRDS, None, MACHINES.label)
 
@@ -52,7 +55,12 @@ async def read_all_machines(gateway: Gateway, fields: str | None = None) -> list
 
 
 async def read_namespace(gateway: Gateway, namespace: str, providers: Sequence[Manifest]) -> list[Object]:
-    """Return the objects that `read_existing` finds in the namespace itself. It raises the same errors."""
+    """Return the objects in `namespace` that the manifests of `5spot init` could replace or affect.
+
+    `providers` are the provider manifests that `init` prints. The result has the machines, the providers of
+    these kinds, the composite providers, and providers of other kinds with the first one's name. It raises
+    the same errors as `read_existing`.
+    """
     here = await _stored(gateway, MACHINES, namespace)
     kinds = {each["kind"]: kind_of(each["apiVersion"], each["kind"]) for each in providers}
     for name, ours in kinds.items():
@@ -70,6 +78,9 @@ async def read_namesakes(gateway: Gateway, namespace: str, providers: Sequence[M
     """Return our providers of any kind that have the same name as the first of `providers`.
 
     This needs only the right to `get`, which every user of `kubectl apply` has.
+
+    `providers` are the manifests that `5spot init` prints. The result tells `init` whether a schedule of that
+    name exists already, perhaps as another kind.
     """
     found = []
     for provider in providers[:1]:

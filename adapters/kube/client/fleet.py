@@ -38,7 +38,10 @@ MACHINES: Final = resource_of(SCHEDULED_MACHINE)
 async def read_fleet(
     gateway: Gateway, selection: Selection, allowed: AllowedGroups = DEFAULT_GROUPS
 ) -> Fleet:
-    """Return the selected machines, and their namespaces' providers: `read_machines` and `with_providers`."""
+    """Read the selected machines from the cluster, with the providers of their namespaces.
+
+    `allowed` has the API groups of the objects that a machine's spec may embed.
+    """
     fleet = await read_machines(gateway, selection, allowed)
     named = {machine.view.metadata.namespace for machine in fleet.machines}
     return await with_providers(
@@ -80,9 +83,10 @@ async def read_other_machines(gateway: Gateway, namespaces: Iterable[str], allow
 
 
 async def with_providers(gateway: Gateway, fleet: Fleet, namespaces: Iterable[str | None]) -> Fleet:
-    """Add the providers in these namespaces (None: all): our kinds, and others that the machines depend on.
+    """Return the fleet with the providers in these namespaces (None: all), read from the cluster.
 
-    `problems` gets an entry for each kind that they depend on, but that the user may not list.
+    List all of our provider kinds, and other kinds only if a machine depends on them. `problems` gets an
+    entry for each kind that a machine depends on, but that the user may not list.
     """
     providers: list[Provider] = []
     problems = list(fleet.problems)
@@ -113,6 +117,10 @@ async def patch_machine(
     """Patch a field of a machine, in a way that Flux does not undo. Return the patched machine.
 
     `stored` is the object as it was read. `patch` is a merge patch that has the change, and may have more.
+
+    If the field has the wanted value already, but only from managers whose fields Flux removes, first take
+    ownership of it. Also record the applied values that the change replaces in an annotation, so that the
+    next command can warn about them.
     """
     meta = machine.metadata
     patch = patch or change.patch
@@ -130,6 +138,10 @@ async def patch_machine(
 
 
 async def _get(gateway: Gateway, key: str, *, by_patch: bool) -> Object:
+    """Read the ScheduledMachine `namespace/name`. Raise UnknownMachine if it does not exist.
+
+    `by_patch` reads it with an empty patch, for users whose only permission is to patch it.
+    """
     namespace, name = key.split("/")
     try:
         if by_patch:
@@ -145,6 +157,10 @@ async def _get(gateway: Gateway, key: str, *, by_patch: bool) -> Object:
 def _machines(
     documents: Iterable[Object], allowed: AllowedGroups, seen: Callable[[Object], None] | None = None
 ) -> Fleet:
+    """Decode ScheduledMachines into a Fleet. An object that cannot be decoded becomes a problem in it.
+
+    `allowed` has the API groups that a spec may embed. `seen` is called with each raw object.
+    """
     machines = []
     problems = []
     for body in documents:
@@ -163,7 +179,11 @@ def _machines(
 
 
 def _used_kinds(machines: list[Machine], composites: list[Provider] | Forbidden) -> set[str]:
-    """Return the kinds of the machines' providers, and of the members of their composites."""
+    """Return the provider kinds that the machines depend on, directly or through composite providers.
+
+    A composite combines the answers of other providers. `composites` is the error if the user may not list
+    them; then only direct references count.
+    """
     unvisited = {} if isinstance(composites, Forbidden) else {one.key: one for one in composites}
     kinds = set()
     due = [key for machine in machines if (key := machine.provider_key)]
@@ -195,6 +215,7 @@ async def _list_kinds(
 
 
 def _provider(resource: Resource, body: Object) -> Provider:
+    """Wrap a provider object from the cluster as a `Provider`. A missing status becomes an empty one."""
     meta = body["metadata"]
     return Provider(
         kind=resource.kind,

@@ -62,6 +62,7 @@ class Frames:
     """Splits a byte stream into lines. A line may arrive in several chunks."""
 
     def __init__(self, bound: int = FRAME_BYTES) -> None:
+        """Start with an empty buffer for a watch stream. `bound` limits an unfinished line, in bytes."""
         self._bound = bound
         self._pieces: list[bytes] = []
         self._held = 0
@@ -145,7 +146,12 @@ def decode_page(body: bytes, resource: Resource) -> ListPage:
 
 
 def _slim(body: Object) -> Object:
-    """Remove managedFields, which are half of an object's size. Keep what decisions and commands need."""
+    """Remove managedFields from an object in place, because they are half of its size. Return the object.
+
+    Three cases keep what decisions and commands need. An object with a reclaim request keeps all entries. A
+    ScheduledMachine keeps the entries that users wrote. A pod whose creator set `nodeName`, bypassing the
+    scheduler, keeps one entry that says so.
+    """
     metadata = body.get("metadata")
     if isinstance(metadata, dict) and "managedFields" in metadata and not has_request(metadata):
         if body.get("kind") == MACHINE_KIND and (of_users := edits(metadata)):

@@ -82,6 +82,20 @@ class Gateway(Operations):
         answered: Answered = uncounted,
         slow_after: float | None = None,
     ) -> None:
+        """Set up the connection to one API server, and four ways to send requests through it.
+
+        The gateway itself sends ordinary requests. `reserved` has its own slots, for urgent work. `aside` has
+        no limit on requests in flight. `unfenced` has none either, and writes without leadership.
+
+        Args:
+            credentials: the account's credentials, which may be renewed.
+            in_flight: the limit on ordinary requests in flight.
+            bound: the size limit of one response, in bytes.
+            allow_local: False refuses local addresses, for a server that a tenant has chosen.
+            fence: called before each write; raises LeadershipLost if this process may not write.
+            answered: called with the verb and HTTP code of each request, for metrics.
+            slow_after: seconds after which an urgent write no longer takes up a reserved slot.
+        """
         self.fence = fence
         self.answered = answered
         self._heard_at = float("-inf")
@@ -144,6 +158,7 @@ class Gateway(Operations):
         same = ContextChoice(first.name, acting_as, groups)
 
         async def reload() -> Credentials:
+            """Load the credentials of the first context again, from the pod's files or the kubeconfig."""
             chosen = pod_context(pod, same) if pod and not first.name else find_context(path, same, None)
             return await Credentials.load(chosen)
 
@@ -163,6 +178,9 @@ class Gateway(Operations):
         """Return a client for the child cluster of a kubeconfig from a Secret. This sends no request.
 
         After `slow_after` seconds, an urgent write no longer needs a reserved slot (`InFlight`).
+
+        `allow_local` permits a server on a local address. `fence` is called before each write, and raises
+        unless this process leads. `answered` gets the verb and HTTP code of each request, for metrics.
 
         Raises:
             KubeconfigRejected: the kubeconfig uses anything except inline credentials and https.
@@ -187,7 +205,11 @@ class Gateway(Operations):
         )
 
     def second_client(self, *, slow_after: float | None = None) -> Self:
-        """Return a client for the same cluster and account, with its own connections and slots."""
+        """Return a client for the same cluster and account, with its own connections and slots.
+
+        Slots are the limit on requests in flight, so slow requests of one client do not delay the other.
+        After `slow_after` seconds, an urgent write no longer takes up a slot.
+        """
         return type(self)(
             self._credentials,
             allow_local=self._connection.allow_local,
@@ -204,7 +226,10 @@ class Gateway(Operations):
         return time.monotonic() - self._heard_at
 
     def operations(self, *, urgent: bool) -> Operations:
-        """Return the operations for one machine; those for urgent machines have reserved slots."""
+        """Return the client to send requests with: for urgent work, one with its own limit on requests.
+
+        So a reclaim or a kill switch does not queue behind ordinary requests.
+        """
         return self.reserved if urgent else self
 
     async def close(self) -> None:
@@ -213,7 +238,10 @@ class Gateway(Operations):
         await self._connection.close()
 
     async def retire(self) -> None:
-        """Close as soon as no request and no watch is in flight."""
+        """Close as soon as no request and no watch is in flight.
+
+        Unlike `close`, this lets them finish. It is for a client that is replaced or no longer needed.
+        """
         self._closed = True
         await self._connection.retire()
 
@@ -224,14 +252,20 @@ class Gateway(Operations):
         await self.close()
 
     def _fence(self) -> float:
+        """Return for how many seconds this process may still write; raise LeadershipLost if it may not.
+
+        The transports call this method, because the election replaces `fence` after they were created.
+        """
         return self.fence()
 
     def _report(self, verb: str, code: int) -> None:
+        """Pass a request's verb and HTTP code to the metrics. After a 401, look for renewed credentials."""
         if code == _UNAUTHORIZED:
             self._credentials.check_at_next_request()
         self.answered(verb, code)
 
     def _heard(self) -> None:
+        """Record that the server has just sent data. The readiness check reads this as `silence`."""
         self._heard_at = time.monotonic()
 
     @contextlib.asynccontextmanager
@@ -245,6 +279,10 @@ class Gateway(Operations):
         headers: Mapping[str, str],
         timeout: aiohttp.ClientTimeout,  # noqa: ASYNC109 - aiohttp's limits on connecting and silence
     ) -> AsyncIterator[aiohttp.ClientResponse]:
+        """Send one HTTP request with the newest credentials, and yield the response before its body is read.
+
+        Redirects are not followed.
+        """
         connection = await self._current()
         async with (
             connection.use() as session,
@@ -279,6 +317,11 @@ class _Connection:
     """The HTTP session for one set of credentials. `allow_local` is False for a tenant's servers."""
 
     def __init__(self, credentials: Credentials, *, allow_local: bool = True) -> None:
+        """Open an HTTP session with these credentials, through the context's proxy if it has one.
+
+        `allow_local` is False for a server that a tenant has chosen. Requests then fail if its name resolves
+        to a local address, such as loopback or a cloud's metadata service.
+        """
         self.credentials = credentials
         self.allow_local = allow_local
         context = credentials.context
@@ -335,7 +378,11 @@ class _Connection:
             await asyncio.sleep(0)
 
     def _socket(self, address: tuple[Any, ...]) -> socket.socket:
-        """Return a socket for an address. Raise OSError if a tenant has chosen a local one."""
+        """Create a socket for aiohttp, with TCP keep-alive probes that detect a dead connection early.
+
+        `address` is an entry from `getaddrinfo`. The socket is remembered, so that `close` can shut it down.
+        Raise OSError if a tenant's server has a local address.
+        """
         family, kind, protocol, _, target = address
         # The kubeconfig's check sees only the host name. Its addresses are known only after the DNS lookup.
         if self._guarded:
@@ -357,13 +404,17 @@ class _Authorized:
     """
 
     def __init__(self, scheme: str, token: Token) -> None:
+        """Keep the parts of the Authorization header: `scheme`, such as Bearer, and the token's source."""
         self._scheme = scheme
         self._token = token
 
     async def __call__(
         self, request: aiohttp.ClientRequest, handler: aiohttp.ClientHandlerType
     ) -> aiohttp.ClientResponse:
-        """See aiohttp's client middlewares."""
+        """Send a request with the Authorization header, as an aiohttp client middleware.
+
+        After a 401, renew the token, and repeat the request once if the token is new.
+        """
         token = self._token.current()
         response = await _once(request, handler, self._scheme, token)
         if response.status != _UNAUTHORIZED or (renewed := await self._token.renewed(token)) == token:
@@ -375,7 +426,10 @@ class _Authorized:
 async def _once(
     request: aiohttp.ClientRequest, handler: aiohttp.ClientHandlerType, scheme: str, token: str | None
 ) -> aiohttp.ClientResponse:
-    """Send a request with this token, and keep aiohttp from repeating it if the connection drops."""
+    """Send a request with this token, and keep aiohttp from repeating it if the connection drops.
+
+    A repeated write could arrive after this process has lost leadership.
+    """
     if token:
         request.headers["Authorization"] = f"{scheme} {token}"
     try:

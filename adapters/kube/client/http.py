@@ -53,7 +53,7 @@ Answered: TypeAlias = Callable[[str, int], None]
 
 
 def uncounted(_verb: str, _code: int) -> None:
-    """Do not count requests."""
+    """Do nothing: the default for the callback that counts requests in metrics."""
 
 
 def unfenced() -> float:
@@ -81,6 +81,7 @@ class UrgentGate:
     """Makes ordinary requests wait during urgent work, so that they do not compete for CPU and server."""
 
     def __init__(self) -> None:
+        """Start with no urgent work in progress, so that ordinary requests need not wait."""
         self._urgent = 0
         self._clear = asyncio.Event()
 
@@ -97,7 +98,10 @@ class UrgentGate:
                 self._clear.set()
 
     async def wait_for_turn(self) -> None:
-        """Wait until no urgent work is in progress, but at most _YIELD seconds."""
+        """Wait until no urgent work is in progress, but at most _YIELD seconds.
+
+        Ordinary requests call this first, so that they do not compete with a reclaim for CPU and server.
+        """
         if self._urgent:
             with suppress(TimeoutError):
                 async with asyncio.timeout(_YIELD):
@@ -105,7 +109,7 @@ class UrgentGate:
 
 
 async def no_wait() -> None:
-    """Do not wait for other requests."""
+    """Return at once: the default `wait_for_turn`, for requests that need not yield to urgent work."""
 
 
 @attrs.define(eq=False, repr=False)
@@ -165,6 +169,9 @@ class Transport:
         content_type: str = JSON,
     ) -> bytes:
         """Send a request once, and return the body of the response.
+
+        First yield to urgent work, and wait for a free slot within the limit on requests in flight. A write
+        is cancelled if the leadership ends meanwhile.
 
         Raises:
             ApiError: the server answered with an error, or not at all.
@@ -249,6 +256,7 @@ class Transport:
             raise self._unavailable(request, error) from error
 
     def _told(self, request: ApiRequest, response: aiohttp.ClientResponse) -> None:
+        """Record that the server has responded, and report the verb and HTTP code for metrics."""
         self._heard()
         self._answered(request.verb, response.status)
 
@@ -258,11 +266,16 @@ class Transport:
         stack: AsyncExitStack,
         send: Callable[[], AbstractAsyncContextManager[aiohttp.ClientResponse]],
     ) -> aiohttp.ClientResponse:
-        """Return the response as soon as its headers have arrived. `stack` closes it."""
+        """Send a request, and return the response as soon as its headers have arrived. `stack` closes it.
+
+        An urgent request is hedged: it is sent again while its response is late. A creation is not, because
+        it is not safe to repeat.
+        """
         if not self.urgent or request.verb == "create":
             return await stack.enter_async_context(send())
 
         async def attempt() -> aiohttp.ClientResponse:
+            """Send one of the hedged attempts. Before a write, check again that this process leads."""
             if request.writes:
                 self._fence()
             return await stack.enter_async_context(send())
@@ -281,6 +294,10 @@ class Transport:
         return b"".join(pieces)
 
     def _unavailable(self, request: ApiRequest, error: Exception) -> Unavailable:
+        """Turn a network error or a bad response into Unavailable, with the server and the cause.
+
+        The result also says whether the request may have reached the server.
+        """
         # The text of a ClientConnectorError is mostly about aiohttp; its `os_error` has the cause.
         cause = error.os_error if isinstance(error, aiohttp.ClientConnectorError) else error
         said = str(cause) or ("no answer in time" if isinstance(error, TimeoutError) else "")
@@ -299,6 +316,7 @@ async def _time_limit(fence: Fence) -> AsyncIterator[None]:
     timer: asyncio.TimerHandle
 
     def check() -> None:
+        """End the block now if the leadership is lost. Otherwise check again when it would expire."""
         nonlocal timer
         try:
             timer = loop.call_later(min(DEADLINE, fence()), check)
@@ -320,5 +338,6 @@ def _succeeded(response: aiohttp.ClientResponse) -> bool:
 
 
 def _refused(request: ApiRequest, response: aiohttp.ClientResponse, content: bytes) -> ApiError:
+    """Return the ApiError for an error response, from its code, its body and its Retry-After."""
     retry_after = response.headers.get("Retry-After")
     return error_of(request, response.status, frames.decode_error(content), retry_after)

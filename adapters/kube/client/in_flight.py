@@ -27,6 +27,11 @@ class InFlight:
     """
 
     def __init__(self, limit: int, slow_after: float | None = None) -> None:
+        """Allow `limit` requests in flight, each of which holds one slot.
+
+        A write that is `slow_after` seconds old goes on without a slot, so that it delays no other request.
+        With None, every write keeps its slot.
+        """
         self._limit = limit
         self._slow_after = slow_after
         self._slow: set[asyncio.Future[None]] = set()
@@ -35,7 +40,11 @@ class InFlight:
 
     @asynccontextmanager
     async def slot(self, request: ApiRequest) -> AsyncIterator[None]:
-        """Wait for a slot, and hold it during the block."""
+        """Wait until the limit on requests in flight admits this request, and hold its slot in the block.
+
+        Requests queue by flow: the creations of one namespace, or its other requests. Flows take turns, so a
+        webhook that hangs for one flow does not block the others.
+        """
         flow = (request.namespace, request.verb == "create")
         loop = asyncio.get_running_loop()
         admitted = loop.create_future()
@@ -56,7 +65,11 @@ class InFlight:
                 self._release(flow)
 
     def _step_aside(self, flow: _Flow, admitted: asyncio.Future[None]) -> None:
-        """Let a slow write go on without a slot: free its slot, or end its wait for one."""
+        """Let a slow write go on outside the limit on requests in flight, so that it delays no others.
+
+        A timer calls this. `admitted` is done if the write holds a slot, which is then freed. Otherwise the
+        write stops waiting for one. Do nothing if too many writes are outside the limit already.
+        """
         if admitted.cancelled() or len(self._slow) >= _MOST_SLOW:
             return
         self._slow.add(admitted)
@@ -66,13 +79,19 @@ class InFlight:
             admitted.set_result(None)
 
     def _release(self, flow: _Flow) -> None:
+        """Free one slot of the limit on requests in flight, which `flow` held, and admit waiting requests."""
         self._held[flow] -= 1
         if not self._held[flow]:
             del self._held[flow]
         self._admit()
 
     def _admit(self) -> None:
-        """Give the free slots to waiting requests, one flow after the other."""
+        """Let waiting requests start, as far as the limit on requests in flight allows.
+
+        Flows take turns; a flow is the creations of one namespace, or its other requests. A flow with no
+        request in flight may exceed the limit, up to twice the limit in all. So a flow that hangs with every
+        slot does not block the others.
+        """
         while (held := self._held.total()) < 2 * self._limit:
             flow = next(
                 (flow for flow in self._waiting if held < self._limit or flow not in self._held), None

@@ -61,6 +61,7 @@ class KubeconfigRejected(FivespotError):  # noqa: N818 - the design's public nam
     """
 
     def __init__(self, field: str, remedy: str) -> None:
+        """`field` is the refused field's path, or empty for the whole text. `remedy` says what to write."""
         super().__init__(field, remedy)
         self.field = field
         self.remedy = remedy
@@ -73,6 +74,9 @@ def inline_kubeconfig(text: str, *, allow_local: bool) -> Object:
     """Return a kubeconfig with the cluster and the user of the current context, and with checked fields only.
 
     Host names are not resolved here. `gateway` checks their addresses when it connects.
+
+    The text comes from a tenant's Secret. A kubeconfig can name programs and files, so only inline
+    credentials and an https server are accepted.
 
     Args:
         text: YAML or JSON.
@@ -126,7 +130,11 @@ def _current(config: Mapping[str, Any]) -> Entry:
 
 
 def _named(config: Mapping[str, Any], singular: str, name: object, wanted_by: str) -> Entry:
-    """Return the field path and the content of the cluster, user or context with this name."""
+    """Return the field path and the content of the cluster, user or context with this name.
+
+    `singular` says which of the three. If no entry has the name, KubeconfigRejected blames `wanted_by`, the
+    field that refers to it.
+    """
     plural = f"{singular}s"
     entries = config.get(plural)
     if not isinstance(entries, list):
@@ -141,7 +149,11 @@ def _named(config: Mapping[str, Any], singular: str, name: object, wanted_by: st
 
 
 def _only(where: str, value: Mapping[str, Any], known: set[str], refused: Mapping[str, str]) -> None:
-    """Raise KubeconfigRejected if a field outside `known` is set. `refused` has remedies by field."""
+    """Raise KubeconfigRejected if a field outside `known` is set. `refused` has remedies by field.
+
+    `value` is the kubeconfig entry at the path `where`. A tenant wrote it, so only fields that are known to
+    be harmless may pass.
+    """
     for field, content in value.items():
         # kubectl writes these values for fields that are not set.
         if field in known or content in (None, "", False) or content in ({}, []):
@@ -151,12 +163,17 @@ def _only(where: str, value: Mapping[str, Any], known: set[str], refused: Mappin
 
 
 def _text(where: str, value: object) -> str:
+    """Return the value of the kubeconfig field `where` if it is one word of printable ASCII; else raise."""
     if not isinstance(value, str) or not is_one_word(value):
         raise KubeconfigRejected(where, "write one word of printable ASCII")
     return value
 
 
 def _credentials(where: str, user: Mapping[str, Any]) -> Object:
+    """Return the checked inline credentials of the kubeconfig user at the path `where`.
+
+    Raise KubeconfigRejected unless they are a token, a client certificate with its key, or both.
+    """
     kept = _pem(where, user, "client-certificate-data", "CERTIFICATE")
     kept |= _pem(where, user, "client-key-data", "PRIVATE KEY")
     if len(kept) == 1:
@@ -173,7 +190,11 @@ def _credentials(where: str, user: Mapping[str, Any]) -> Object:
 
 
 def _pem(where: str, value: Mapping[str, Any], field: str, label: str) -> Object:
-    """Return `{field: base64}` after checking that it is an unencrypted PEM; empty if it is not set."""
+    """Return `{field: base64}` after checking that it is an unencrypted PEM; empty if it is not set.
+
+    `value` is the kubeconfig entry at the path `where`. `label` is the expected PEM type, such as
+    CERTIFICATE. Raise KubeconfigRejected if the check fails.
+    """
     if not (content := value.get(field)):
         return {}
     remedy = f"write base64 of a PEM {label}"
@@ -192,6 +213,11 @@ def _pem(where: str, value: Mapping[str, Any], field: str, label: str) -> Object
 
 
 def _check_server(where: str, server: object, *, allow_local: bool) -> None:
+    """Raise KubeconfigRejected unless the kubeconfig field `where` has a plain https URL.
+
+    Without `allow_local`, also refuse a local host. Otherwise a tenant could direct the controller's requests
+    to its own machine or to a cloud's metadata service.
+    """
     remedy = "write an address such as https://api.example.com:6443"
     try:
         parts = urlsplit(_text(where, server))

@@ -66,6 +66,10 @@ class Operations:
     """The requests to one API server, sent through one `Transport`."""
 
     def __init__(self, transport: Transport, resolver: Resolver | None = None) -> None:
+        """Send all requests through `transport`.
+
+        Pass a `resolver` to share another client's discovery cache.
+        """
         self._transport = transport
         self.resolver = resolver or Resolver(self.document, _monotonic)
 
@@ -108,7 +112,10 @@ class Operations:
     async def current_version(
         self, resource: Resource, namespace: str | None, field_selector: str | None
     ) -> str:
-        """Return a list's present resourceVersion. It reads one object at most, and does not retry."""
+        """Return a list's present resourceVersion. It reads one object at most, and does not retry.
+
+        A reflector compares it with its own version, to notice a restore of etcd.
+        """
         request = ApiRequest("list", resource.label, namespace)
         params: dict[str, str | int] = {**_selectors(None, field_selector), "limit": 1}
         response = await self._transport.once(request, "GET", resource.path(namespace), params=params)
@@ -346,6 +353,10 @@ class Operations:
         body: object,
         content_type: str,
     ) -> Object:
+        """Send one PATCH, and return the patched object.
+
+        `target` is the resource, namespace, name and subresource. `content_type` selects the type of patch.
+        """
         resource, namespace, name, subresource = target
         label = f"{resource.label}/{subresource}" if subresource else resource.label
         request = ApiRequest("patch", label, namespace, name)
@@ -364,6 +375,7 @@ class Operations:
         body: object,
         query: Mapping[str, str] | None = None,
     ) -> Object:
+        """Send a write once, without a retry, and return the decoded response."""
         return decoded(request, await self._transport.once(request, method, path, params=query, body=body))
 
     async def document(self, path: str) -> Object:
@@ -374,6 +386,10 @@ class Operations:
     async def _pages(
         self, request: ApiRequest, resource: Resource, path: str, selectors: Mapping[str, str], limit: int
     ) -> ListResult:
+        """Read all pages of a list by following its continue tokens.
+
+        `limit` is the page size; 0 asks for all objects at once.
+        """
         pages: list[ListPage] = []
         params: dict[str, str | int] = {**selectors, **({"limit": limit} if limit else {})}
         while True:
@@ -408,6 +424,7 @@ def decoded(request: ApiRequest, response: bytes) -> Object:
 
 
 def _page(request: ApiRequest, resource: Resource, response: bytes) -> ListPage:
+    """Decode one page of a list response; raise Unavailable if it cannot be decoded."""
     try:
         return frames.decode_page(response, resource)
     except frames.BadAnswer as error:

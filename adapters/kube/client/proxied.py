@@ -17,7 +17,11 @@ _LOOKUP_SECONDS: Final = 5.0
 
 
 def refuse_local(address: str) -> None:
-    """Raise OSError if the name of a child cluster has resolved to a local address."""
+    """Raise OSError if the name of a child cluster has resolved to a local address.
+
+    A tenant writes that name. It must not lead the controller to its own machine or to a cloud's metadata
+    service.
+    """
     if is_local(address):
         raise OSError(errno.EACCES, f"its name resolves to {address}, which is {LOCAL}")
 
@@ -34,7 +38,11 @@ class NameCheck:
     async def __call__(
         self, request: aiohttp.ClientRequest, handler: aiohttp.ClientHandlerType
     ) -> aiohttp.ClientResponse:
-        """See aiohttp's client middlewares."""
+        """Refuse a request if the server's name resolves to a local address; an aiohttp client middleware.
+
+        It guards a tenant's server behind a proxy, where this process opens no socket to the server itself.
+        After the first check that passes, it checks no more.
+        """
         if not self._passed:
             try:
                 # All of them: the proxy may choose any.

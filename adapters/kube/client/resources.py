@@ -76,6 +76,7 @@ def group_path(group: str) -> str:
 
 
 def _segment(text: str) -> str:
+    """Escape a name for a URL path. Raise ValueError for one that would lead to another path."""
     if text in ("", ".", ".."):
         raise ValueError(f"{text!r} cannot be a name in a path")
     return quote(text, safe=":")

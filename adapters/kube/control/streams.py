@@ -71,6 +71,10 @@ def machines_stream(allowed: AllowedGroups) -> WatchSpec[Known[MachineView]]:
     kind = scheduled_machine(allowed)
 
     def read(item: Object, before: Known[MachineView] | None) -> Known[MachineView]:
+        """Decode a ScheduledMachine for the cache; Unknown if that fails.
+
+        A newly parsed spec is packed, to save memory in a large fleet.
+        """
         cached = value_of(before)
         try:
             view = reading.read_machine(item, cached, kind)
@@ -84,6 +88,7 @@ def machines_stream(allowed: AllowedGroups) -> WatchSpec[Known[MachineView]]:
 
 
 def _undecodable(item: Object, error: Exception) -> Unknown:
+    """Log that an object cannot be decoded, and return the Unknown that the cache keeps in its place."""
     meta = item["metadata"]
     shown = "/".join(filter(None, (meta.get("namespace"), meta["name"])))
     _LOG.error(
@@ -93,10 +98,12 @@ def _undecodable(item: Object, error: Exception) -> Unknown:
 
 
 def _provider_ids(machine: Known[CapiMachineView]) -> Iterable[str]:
+    """Return the index keys of a CAPI Machine: its provider id, by which a Node finds its Machine."""
     return (machine.value.provider_id,) if isinstance(machine, Present) and machine.value.provider_id else ()
 
 
 def _node_tokens(node: Known[NodeView]) -> Iterable[str]:
+    """Return the index keys of a Node: its provider id, and the machine that it names."""
     return tokens_of(node.value) if isinstance(node, Present) else ()
 
 
@@ -141,7 +148,10 @@ def providers_stream(api_version: str, kind: str) -> WatchSpec[Known[ProviderVie
 
 
 def role_stream(machine: MachineView, role: Role) -> WatchSpec[Any] | None:
-    """Return the stream of one of a machine's three objects."""
+    """Return the watch for a machine's CAPI Machine, bootstrap or infrastructure object, by `role`.
+
+    Return None if neither the status nor the spec names the kind.
+    """
     return CAPI_MACHINES if role is Role.MACHINE else dependent_stream(machine, role)
 
 
@@ -160,6 +170,7 @@ def dependent_stream(machine: MachineView, role: Role) -> WatchSpec[Known[Depend
 
 @functools.lru_cache(maxsize=256)
 def _labelled(api_version: str, kind: str) -> WatchSpec[Known[DependentView]]:
+    """Return the watch of the bootstrap or infrastructure objects of one kind that have our label."""
     group, _, version = api_version.rpartition("/")
     return WatchSpec(
         group=group, kind=kind, version=version, label=MACHINE_LABEL, read=_DEPENDENT, tokens=_hosts
@@ -167,18 +178,23 @@ def _labelled(api_version: str, kind: str) -> WatchSpec[Known[DependentView]]:
 
 
 def _hosts(found: Known[DependentView]) -> Iterable[str]:
+    """Return the index keys of an infrastructure object: its host, to find other users of that host."""
     view = value_of(found)
     return (view.host,) if view is not None and view.host else ()
 
 
 def plain_stream(machine: MachineView) -> WatchSpec[Known[DependentView]] | None:
-    """Return the stream of infrastructure objects without our label; None for a kind without addresses."""
+    """Return the stream of infrastructure objects without our label; None for a kind without addresses.
+
+    5-Spot did not create these objects, but one of them may use the machine's host.
+    """
     ours = dependent_stream(machine, Role.INFRASTRUCTURE)
     return _unlabelled(ours) if ours is not None and (machine.host or ours.kind == K0SMOTRON_KIND) else None
 
 
 @functools.lru_cache(maxsize=256)
 def _unlabelled(stream: WatchSpec[Known[DependentView]]) -> WatchSpec[Known[DependentView]]:
+    """Return the same watch for the objects that lack our label. The cache lets machines share it."""
     return attrs.evolve(stream, label=UNLABELLED)
 
 
@@ -198,6 +214,7 @@ def streams_of(machine: MachineView) -> frozenset[WatchSpec[Any]]:
 
 @functools.lru_cache(maxsize=256)
 def _needed(*streams: WatchSpec[Any] | None) -> frozenset[WatchSpec[Any]]:
+    """Return the set of these streams without None. The cache lets thousands of machines share one set."""
     return frozenset(stream for stream in streams if stream is not None)
 
 
@@ -213,7 +230,10 @@ AGENT_CONFIGS: Final = WatchSpec[Known[AgentConfigView]](
 
 
 def pods_stream(node: str, *, brief: bool = False) -> WatchSpec[Known[PodView]]:
-    """Return the stream of one Node's pods. The pods of a whole cluster are never cached."""
+    """Return the stream of one Node's pods. The pods of a whole cluster are never cached.
+
+    `brief` is for a cache that is needed at once, and perhaps only for a moment, as in a reclaim.
+    """
     return WatchSpec(
         group="",
         kind="Pod",

@@ -90,6 +90,7 @@ async def _failed_step(server: str, error: Unavailable) -> CheckResult:
 
 
 def _is_tls(error: BaseException | None) -> bool:
+    """Return whether an error, or any error that caused it, is a TLS error."""
     while error is not None:
         if isinstance(error, ssl.SSLError):
             return True
@@ -137,6 +138,10 @@ async def permissions(
 
 
 async def _is_granted(gateway: Gateway, right: Right, account: tuple[str, str] | None) -> bool:
+    """Ask the API server by an access review whether a right is granted.
+
+    `account` is the namespace and name of a ServiceAccount; None asks about our own user.
+    """
     plural, _, sub = right.resource.partition("/")
     attributes = {
         "group": right.group,

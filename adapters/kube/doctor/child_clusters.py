@@ -73,7 +73,11 @@ async def _child(
 
 
 async def child_gateway(management: Gateway, key: ChildKey, *, allow_local: bool) -> Gateway:
-    """Connect as the controller does. It lists the Secret by name, as it may have no right on others."""
+    """Return a client for a child cluster, from the kubeconfig in its Secret, as the controller would.
+
+    Like the controller, list the Secret by name: the account may have no right on other Secrets. Raise
+    SecretMissing if the Secret or its key does not exist.
+    """
     stream = secret_stream(key.namespace, key.secret)
     listed = await management.list(SECRETS, key.namespace, field_selector=stream.fields)
     for secret in listed.each():

@@ -82,7 +82,11 @@ class Examination:
         return self.installation.gateway
 
     async def sections(self) -> AsyncIterator[Section]:
-        """Return each section as soon as it is done. An unreachable server gives only the first."""
+        """Run all checks of `5spot doctor`, and yield each section of the report as soon as it is done.
+
+        An unreachable server gives only the first section. Permissions are checked for the controller's
+        ServiceAccount, `other`. That is None, for our own user, if we impersonate or find no such account.
+        """
         reached = await connection(self.gateway)
         if reached.level is CheckLevel.FAILED:
             yield Section(title="management cluster", findings=(reached,))
@@ -173,6 +177,10 @@ class Examination:
         return [*found.no_provider, *(each.finding for each in found.waiting)]
 
     async def _machines(self) -> tuple[list[MachineView], list[CheckResult]]:
+        """Return all ScheduledMachines that can be decoded, and check results for those that cannot.
+
+        If the list fails, return no machines and one warning.
+        """
         try:
             found = (await self._all(machines_stream(self.allowed))).values()
         except FivespotError as error:
@@ -186,7 +194,12 @@ class Examination:
     async def _cluster_api(
         self, machines: list[MachineView], now: datetime, account: tuple[str, str] | None
     ) -> tuple[list[CheckResult], set[Resource]]:
-        """Return the findings, and the kinds that the machines embed."""
+        """Check that Cluster API is installed and working, and serves the kinds that the machines embed.
+
+        Return the check results, and the resources of these kinds. If Cluster API is missing, the rights of
+        `account` decide whether the controller is of use without it. `account` is the namespace and name of
+        its ServiceAccount; None for our own user.
+        """
         findings: list[CheckResult] = []
         try:
             capi = await self.gateway.resolve(CAPI_MACHINES.group, CAPI_MACHINES.kind, CAPI_MACHINES.version)
@@ -211,7 +224,11 @@ class Examination:
     async def _ingredient(
         self, api_version: str, kind: str, count: int, in_use: set[Resource]
     ) -> CheckResult:
-        """Check that the cluster serves a kind that `count` machines embed, and add it to `in_use`."""
+        """Check that the cluster serves a kind that `count` machines embed, and add it to `in_use`.
+
+        The kind is a bootstrap or infrastructure kind. Also check its version, and that its CRD follows
+        Cluster API's contract.
+        """
         group, _, version = api_version.rpartition("/")
         subject = f"{kind} of {group}"
         try:
@@ -236,7 +253,11 @@ class Examination:
     async def _permissions(
         self, machines: list[MachineView], made_of: set[Resource], account: tuple[str, str] | None
     ) -> list[CheckResult]:
-        """Check the permissions of the controller's account; without one, as in a terminal, check ours."""
+        """Check the permissions of the controller's account; without one, as in a terminal, check ours.
+
+        Only rights that the machines need are checked. `made_of` has the bootstrap and infrastructure kinds
+        that they embed. `account` is the namespace and name of the ServiceAccount.
+        """
         kinds = {(resource.group, resource.plural) for resource in made_of}
         kinds |= {(kind.group, kind.plural) for kind in KINDS if kind.group == PROVIDER_GROUP}
         secrets = {(key.namespace, key.secret) for key in map(child_key, machines) if key.secret}
@@ -256,7 +277,12 @@ class Examination:
     async def _own_nodes(
         self, machines: list[MachineView], account: tuple[str, str] | None, running: Running
     ) -> list[CheckResult]:
-        """Check what the machines with Nodes in the controller's own cluster need there."""
+        """Check what the machines with Nodes in the controller's own cluster need there.
+
+        That is the permissions of `account` (None: our user), the agent's admission policy, the DaemonSets
+        and volumes on these Nodes, and that no pod of 5-Spot runs on a Node that may be lent. `running` says
+        how 5-Spot is installed.
+        """
         found = await permissions(self.gateway, on_nodes(machines), "permissions", account, LEND_NODES)
         if any(machine.intent.reclaim_enabled for machine in machines):
             found += await admission_policies(
@@ -318,7 +344,10 @@ def _made_of(machines: Iterable[MachineView]) -> Counter[tuple[str, str]]:
 
 
 async def examine_kind(gateway: Gateway, kind: Kind, *, needed: bool) -> CheckResult:
-    """Check whether the cluster serves a kind of ours, with all of its fields."""
+    """Check whether the cluster serves a kind of ours, with all of its fields.
+
+    `needed` says whether the fleet uses the kind, which decides how serious its absence is.
+    """
     try:
         served = await gateway.resolve(kind.group, kind.name, kind.version)
         if served.version == kind.version:

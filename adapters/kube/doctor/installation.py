@@ -81,7 +81,11 @@ class InstallationCheck:
         return [read_deployment(item) for item in listed.each()]
 
     async def _workloads(self, here: list[MachineView], *, has_leader: bool) -> Running:
-        """Check the Deployments, and whether a Node takes their pods."""
+        """Check the Deployments of 5-Spot and whether a Node takes their pods; return how 5-Spot runs.
+
+        `here` has the machines that lend Nodes of this cluster. `has_leader` says whether a controller holds
+        the Lease: it may run outside the cluster, without a Deployment.
+        """
         try:
             found = await self.deployments()
         except ApiError as error:
@@ -121,6 +125,7 @@ class InstallationCheck:
             return False
 
     async def _leader(self) -> CheckResult:
+        """Check that a controller holds the leader election's Lease, and has renewed it in time."""
         name = f"{self.namespace}/{self.lease}"
         try:
             lease = read_lease(await self.gateway.get(LEASES, self.namespace, self.lease))

@@ -24,7 +24,11 @@ from fivespot.core.tools.views.obstacles import Obstacles
 async def read_obstacles(
     gateway: Gateway, machines: Iterable[Machine], lease_namespace: str, lease: str | None
 ) -> Obstacles:
-    """Return the obstacles for these machines, and what could not be checked. `lease` names the Lease."""
+    """Read what keeps these machines from following their schedules, and what could not be checked.
+
+    The obstacles are a paused Cluster or Machine of Cluster API, and a controller or provider that has
+    stopped. `lease` names the controller's Lease; None for the default.
+    """
     machines = list(machines)
     pauses, unread = await read_pauses(gateway, machines)
     outages = await read_outages(gateway, [each.view for each in machines], lease_namespace, lease)
@@ -47,7 +51,11 @@ async def read_obstacles_and_owners(
 
 
 async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pauses, list[CheckResult]]:
-    """Return the Clusters and Machines in the machines' namespaces, and a warning for an unreadable kind."""
+    """Read which Clusters and CAPI Machines in the machines' namespaces are paused.
+
+    Cluster API does not act on paused objects, so a schedule has no effect there. The second result has a
+    warning for each kind that cannot be read.
+    """
     views = [each.view for each in machines if not each.view.intent.node_name]
     pauses = Pauses()
     unread = {}

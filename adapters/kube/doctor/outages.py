@@ -47,7 +47,11 @@ _NEVER: Final = datetime.fromtimestamp(0, UTC)
 async def read_outages(
     gateway: Gateway, machines: Sequence[MachineView], lease_namespace: str, lease: str | None
 ) -> Outages:
-    """Return which processes have stopped, or why that is unknown. `lease` is the controller's."""
+    """Return whether the controller or the machines' providers have stopped, judged by their Leases.
+
+    The result also says what could not be checked. `lease` names the controller's Lease; None for the
+    default.
+    """
     # A sandbox runs its controllers without a Lease.
     if not machines or await sandbox_time(gateway):
         return Outages()
@@ -113,7 +117,10 @@ async def nodes_named(gateway: Gateway, names: Collection[str]) -> dict[str, Nod
 async def _waiting_in(
     gateway: Gateway, cluster: "ChildKey", machines: Sequence[MachineView], *, allow_local: bool
 ) -> list[WaitingOwner] | CheckResult:
-    """Return the requests on the Nodes of one cluster, or why they are unknown."""
+    """Return the unanswered reclaim requests on the machines' Nodes in one cluster.
+
+    In an outage, no status shows them, so this reads the Nodes themselves. Return a warning if that fails.
+    """
     from fivespot.adapters.kube.doctor.child_clusters import child_gateway  # noqa: PLC0415 - only in an outage
 
     names = set(map(node_name_of, machines))
@@ -150,12 +157,14 @@ async def _leases_in(gateway: Gateway, namespace: str) -> list[Object]:
 
 
 async def _lease_or_none(gateway: Gateway, namespace: str, name: str) -> list[Object]:
+    """Return a list with the Lease of this name; an empty list if it does not exist."""
     with contextlib.suppress(NotFound):
         return [await gateway.get(LEASES, namespace, name)]
     return []
 
 
 def _state_of(body: Object, process: str) -> CheckResult:
+    """Check whether a Lease has a holder that renews it. `process` names its user: controller or provider."""
     lease = read_lease(body)
     name = f"{body['metadata']['namespace']}/{body['metadata']['name']}"
     lasts = timedelta(seconds=lease.duration)

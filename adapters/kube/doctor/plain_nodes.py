@@ -53,7 +53,10 @@ async def lacks_agent_pods(gateway: Gateway) -> bool:
 
 
 async def own_pods(gateway: Gateway, namespace: str, *, movable: bool) -> list[CheckResult]:
-    """Check that no pod of 5-Spot in its `namespace` is on a Node that consents."""
+    """Check that no pod of 5-Spot in its `namespace` is on a Node whose label consents to lending.
+
+    A drain of that Node would end the pod. `movable` is False if no other Node would take it.
+    """
     try:
         pods = await gateway.list(PODS, namespace)
         nodes = await gateway.list(NODES, label_selector=CONSENT)
@@ -65,6 +68,10 @@ async def own_pods(gateway: Gateway, namespace: str, *, movable: bool) -> list[C
 async def _daemon_sets(
     gateway: Gateway, lent: Sequence[Object], machines: Sequence[MachineView], subject: str
 ) -> list[CheckResult]:
+    """Check the DaemonSets that use the `lent` Nodes, which the machines open and close.
+
+    `subject` is the title of the results.
+    """
     try:
         return plain_nodes.daemon_sets((await gateway.list(DAEMON_SETS)).items, lent, subject, machines)
     except NotFound:  # An older sandbox does not serve the kind.
@@ -76,6 +83,11 @@ async def _daemon_sets(
 async def _volumes(
     gateway: Gateway, nodes: Sequence[Object], lent: Collection[str], subject: str
 ) -> list[CheckResult]:
+    """Warn of PersistentVolumes whose node affinity allows only the Nodes named in `lent`.
+
+    Their pods cannot move when these Nodes close. `nodes` has all Nodes, and `subject` is the title of the
+    results.
+    """
     try:
         tied = tied_volumes((await gateway.list(PERSISTENT_VOLUMES)).items, nodes, lent)
     except ApiError as error:

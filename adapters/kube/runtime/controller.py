@@ -77,6 +77,7 @@ class WorkerLoop:
     events: EventRecorder = attrs.field(init=False)
 
     def __attrs_post_init__(self) -> None:
+        """Create the work queue with its metrics, and the Event recorder, which yields to waiting keys."""
         clock = self._clock
         metrics = self._metrics
         waited = functools.partial(metrics.waited, self._name)
@@ -91,7 +92,12 @@ class WorkerLoop:
         metrics.watch_queue(self._name, self._queue.__len__)
 
     def enqueue(self, keys: Iterable[str], urgency: Urgency | None = None) -> None:
-        """Report that something about these keys has changed."""
+        """Queue these keys for a reconcile. Skip keys whose object is not in the controller's cache.
+
+        Without `urgency`, it is computed for each key. If a key has become urgent during its ordinary
+        reconcile, that reconcile is cancelled after `_PREEMPT_AFTER` seconds, so that the urgent one can
+        start.
+        """
         for key in sorted(keys):
             if key in self._keys:
                 if key in self._preemptible and self._urgency(key) is Urgency.NOW:
@@ -115,6 +121,9 @@ class WorkerLoop:
         """Reconcile keys, and run the tasks in `beside`, until `stop` is called.
 
         Raise LeadershipLost if this process may no longer write.
+
+        Besides the regular workers, start spare ones. They serve other namespaces while all regular workers
+        hang. After `stop`, publish the waiting Events before returning.
         """
         async with asyncio.TaskGroup() as group:
             others = [group.create_task(work()) for work in (self.events.run, self._resync, *beside)]
@@ -141,7 +150,11 @@ class WorkerLoop:
                 await self._clock.sleep_until(self._clock.monotonic() + 1)
 
     async def _work(self, reconcile: Reconcile, least: Urgency, spare: int) -> None:
-        """Run one worker: reconcile keys that are at least as urgent as `least`, until the queue closes."""
+        """Run one worker: reconcile keys that are at least as urgent as `least`, until the queue closes.
+
+        A key that changes meanwhile is reconciled again at once, up to `_STEPS` times. `spare` is 0 for a
+        regular worker. Otherwise the worker helps only while so many others are busy.
+        """
         while (key := await self._queue.get(least, spare)) is not None:
             try:
                 for step in range(_STEPS):
@@ -165,7 +178,11 @@ class WorkerLoop:
         return self._queue.again(key, least)
 
     async def _attempt(self, reconcile: Reconcile, key: str, least: Urgency) -> Result:
-        """Reconcile a key once. Turn an exception into a result."""
+        """Reconcile a key once, and log and count the result. Turn an exception into a failed result.
+
+        `least` is the lowest urgency that this worker takes. During an urgent reconcile, ordinary requests
+        wait. An ordinary reconcile is cancelled if its key becomes urgent. LeadershipLost is raised.
+        """
         if key not in self._keys:
             return Result()
         begun = self._clock.monotonic()
@@ -205,6 +222,10 @@ class WorkerLoop:
             self._preemptible.pop(key, None)
 
     def _requeue(self, key: str, result: Result) -> None:
+        """Schedule a key's next reconcile as its result asks.
+
+        Success resets the back-off. A failure or stale data causes a retry after the back-off.
+        """
         if result.progress is Progress.DONE:
             self._queue.forget(key)
         elif result.progress is not Progress.WAITING:

@@ -15,6 +15,7 @@ class ReverseIndex(Generic[K, T]):
     """
 
     def __init__(self) -> None:
+        """Start with two empty maps: from each key to the things it refers to, and from each thing back."""
         self._things: dict[K, tuple[T, ...]] = {}
         self._keys: dict[T, tuple[K] | dict[K, None]] = {}
 
@@ -42,6 +43,7 @@ class ReverseIndex(Generic[K, T]):
         return len(self._keys)
 
     def _add(self, thing: T, key: K) -> None:
+        """Record that a key refers to a thing. A single key is kept in a tuple, which saves memory."""
         keys = self._keys.get(thing)
         if isinstance(keys, dict):
             keys[key] = None
@@ -49,6 +51,7 @@ class ReverseIndex(Generic[K, T]):
             self._keys[thing] = (key,) if keys is None else dict.fromkeys((*keys, key))
 
     def _remove(self, thing: T, key: K) -> None:
+        """Record that a key no longer refers to a thing. Drop the thing with its last key."""
         keys = self._keys[thing]
         if isinstance(keys, dict) and len(keys) > 1:
             del keys[key]

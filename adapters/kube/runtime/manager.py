@@ -157,6 +157,7 @@ def _describe(process: Process, component: str, elector: Elector | None) -> None
 
 
 def _elector(process: Process, election: Election, default_name: str) -> Elector:
+    """Create this process's candidate for the Lease, and let the gateway write only while it leads."""
     elector = Elector(
         process.gateway.unfenced,
         process.clock,
@@ -190,12 +191,17 @@ def _election_steps(
     standing = asyncio.Event()
 
     async def wait_to_lead() -> object:
+        """Wait until this process leads, and return when the previous leader last renewed the Lease.
+
+        Raise LeadershipLost if a second installation of 5-Spot leads, too.
+        """
         standing.set()
         led_until = await elector.wait_to_lead()
         await others.refuse_second()
         return led_until
 
     async def elected() -> None:
+        """Acquire and renew the Lease, as soon as no other installation of 5-Spot leads."""
         # Wait until a controller wants to lead. If its CRD is missing, that error is then the only message.
         await standing.wait()
         await others.stand_by()
@@ -205,6 +211,7 @@ def _election_steps(
 
 
 async def _run_all(controllers: Sequence[Controller], wait_to_lead: Callable[[], Awaitable[object]]) -> None:
+    """Run all controllers concurrently. If one fails, the others are cancelled."""
     async with asyncio.TaskGroup() as group:
         for controller in controllers:
             group.create_task(controller.run(wait_to_lead))

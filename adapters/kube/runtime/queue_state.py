@@ -54,6 +54,7 @@ class Queue(Generic[K]):
     _tenant: Callable[[K], str] = lambda _: ""
 
     def __attrs_post_init__(self) -> None:
+        """Start empty. A key is ready, being processed (dirty if added again), or due at a later time."""
         # One lane for each urgency, by tenant. Dictionaries are ordered sets here: first in, first out.
         # To find its first key, a plain dict walks over all that were removed before it.
         self._lanes: tuple[dict[str, OrderedDict[K, None]], ...] = tuple({} for _ in Urgency)
@@ -88,7 +89,10 @@ class Queue(Generic[K]):
         self._lanes[wanted].setdefault(self._tenant(key), OrderedDict())[key] = None
 
     def _leave_lane(self, key: K) -> None:
-        """Remove a ready key, and move its tenant to the end of the lane."""
+        """Remove a ready key from its lane, the queue of its urgency.
+
+        Its tenant (a namespace) moves to the end of the lane, so that tenants take turns.
+        """
         lane = self._lanes[self._ready.pop(key)]
         tenant = self._tenant(key)
         keys = lane.pop(tenant)
@@ -97,15 +101,19 @@ class Queue(Generic[K]):
             lane[tenant] = keys
 
     def add_at(self, key: K, when: float) -> None:
-        """Enqueue the key at a reading of the monotonic clock, unless it has an earlier appointment."""
+        """Enqueue the key when the monotonic clock reaches `when`, unless it is due earlier by that clock."""
         self._due.add(key, when)
 
     def add_on(self, key: K, instant: datetime) -> None:
-        """Enqueue the key at an instant of the wall clock. If that clock is set, the appointment follows."""
+        """Enqueue the key when the wall clock reaches `instant`, even if that clock is set meanwhile."""
         self._dates.add(key, instant)
 
     def retry(self, key: K, now: float, random: Random, at_least: float = 0.0) -> float:
-        """Requeue a failed key after a back-off that grows with each failure in a row. Return its seconds."""
+        """Requeue a failed key after a back-off that grows with each failure in a row. Return its seconds.
+
+        Urgent keys and removals have shorter back-offs. `at_least` is a server's Retry-After, which counts up
+        to the longest back-off.
+        """
         self._failures[key] = failures = self._failures.get(key, 0) + 1
         backoff = _SOONER.get(self._urgency(key), self._backoff)
         delay = max(backoff.delay(failures, random), min(at_least, backoff.most))
@@ -120,6 +128,9 @@ class Queue(Generic[K]):
         self, now: float, at: datetime | None = None, *, least: Urgency = Urgency.ROUTINE, spare: int = 0
     ) -> K | None:
         """Return the next key and mark it as being processed; None if no key is ready.
+
+        First enqueue the keys whose appointment (a delayed add) is due. The most urgent key goes first, but
+        every `FAIR`-th take starts with the least urgent ones, so that they never starve.
 
         Args:
             now: the monotonic clock, for the appointments of `add_at`.
@@ -146,7 +157,12 @@ class Queue(Generic[K]):
         return self._next(_ORDER[: least + 1], spare) is not None
 
     def _next(self, order: tuple[Urgency, ...], spare: int) -> K | None:
-        """Return the next ready key by the urgencies in `order`, without taking it; else None."""
+        """Return the next ready key by the urgencies in `order`, without taking it; else None.
+
+        `spare` is 0 for a regular worker. A spare worker gets a key only while at least `spare` keys are in
+        progress, and none of them is of the same tenant and class of urgency. So it does not hang where the
+        regular workers hang.
+        """
         if len(self._processing) < spare:
             return None
         for urgency in order:
@@ -160,7 +176,10 @@ class Queue(Generic[K]):
         return key in self._dirty
 
     def lower_urgency(self, key: K, urgency: Urgency) -> None:
-        """Make a dirty key at most this urgent: the urgent part of its work is done."""
+        """Lower the urgency of the next run of a key that was added again while it is being processed.
+
+        The present run may have done the urgent part. The rest must not occupy a worker for urgent keys.
+        """
         if key in self._dirty:
             self._dirty[key] = max(self._dirty[key], urgency)
 
@@ -177,6 +196,7 @@ class Queue(Generic[K]):
         return True
 
     def _drop_appointments(self, key: K) -> None:
+        """Cancel the delayed adds of a key that is about to run. Each run schedules its own."""
         self._due.drop(key)
         self._dates.drop(key)
 
@@ -193,15 +213,19 @@ class Queue(Generic[K]):
             self.add(key, self._dirty.pop(key))
 
     def next_due(self) -> float | None:
-        """Return the time of the next appointment by the monotonic clock."""
+        """Return the monotonic time at which the next key of `add_at` is due; None if there is none."""
         return self._due.next()
 
     def next_date(self) -> datetime | None:
-        """Return the time of the next appointment by the wall clock."""
+        """Return the wall-clock time at which the next key of `add_on` is due; None if there is none."""
         return self._dates.next()
 
 
 def _flow(tenant: str, urgency: Urgency) -> tuple[str, Urgency]:
+    """Return a key's flow: its tenant, and whether it is urgent, a removal, or any other key.
+
+    Keys of one flow tend to hang together, so a spare worker skips flows that are being processed.
+    """
     return tenant, min(urgency, Urgency.CHANGE)
 
 
@@ -209,12 +233,14 @@ class _Appointments(Generic[K, W]):
     """The earliest appointment of each key, by one clock."""
 
     def __init__(self) -> None:
+        """Start an empty schedule: the time at which each key is due, and a heap to find the earliest."""
         self._when: dict[K, W] = {}
         # Entries that differ from _when are stale, and skipped. The number prevents comparisons of keys.
         self._heap: list[tuple[W, int, K]] = []
         self._numbers = itertools.count()
 
     def add(self, key: K, when: W) -> None:
+        """Make a key due at `when`, unless it is due earlier already."""
         before = self._when.get(key)
         if before is not None and when >= before:
             return
@@ -226,9 +252,11 @@ class _Appointments(Generic[K, W]):
             self._heap = sorted(live.values())
 
     def drop(self, key: K) -> None:
+        """Cancel the time at which a key is due. Its heap entry stays, and is skipped later."""
         self._when.pop(key, None)
 
     def next(self) -> W | None:
+        """Return the earliest time at which a key is due, or None. Discard stale heap entries before it."""
         while self._heap and self._when.get(self._heap[0][2]) != self._heap[0][0]:
             heapq.heappop(self._heap)
         return self._heap[0][0] if self._heap else None

@@ -100,7 +100,11 @@ class EventRecorder:
     _ends: float | None = attrs.field(init=False, default=None)
 
     def record(self, about: Metadata, api_version: str, kind: str, event: Event) -> None:
-        """Enqueue an Event about an object. `kubectl describe` finds it by the object's uid."""
+        """Enqueue an Event about an object. `kubectl describe` finds it by the object's uid.
+
+        An equal Event within `SERIES` seconds only raises the count of the first one, as in client-go. This
+        never blocks: if the queue is full, the Event is dropped.
+        """
         note = _cut(event.message, _NOTE_BYTES)
         said = _Said(uid=about.uid, type=event.severity.value, reason=event.reason, note=note)
         now = self._clock.monotonic()
@@ -130,13 +134,16 @@ class EventRecorder:
             self._on_dropped()
 
     def _sweep(self, now: float) -> None:
-        """Remove ended series, each time the number of series has doubled."""
+        """Forget the Events that have not repeated for `SERIES` seconds, so that memory stays bounded.
+
+        To keep that cheap, do so only each time their number has doubled.
+        """
         if len(self._series) >= self._sweep_at:
             self._series = {said: found for said, found in self._series.items() if now - found.last < SERIES}
             self._sweep_at = max(_SWEEP, 2 * len(self._series))
 
     def stop(self) -> None:
-        """Publish waiting Events for at most FINISH_SECONDS from now."""
+        """Begin the shutdown: `finish` waits for the queued Events until FINISH_SECONDS from now."""
         self._ends = asyncio.get_running_loop().time() + FINISH_SECONDS
 
     async def finish(self) -> None:
@@ -175,6 +182,7 @@ class EventRecorder:
             del self._series[series.said]
 
     async def _publish(self, series: _Series) -> None:
+        """Create an Event, or patch its count and last time if the server has it from an earlier repeat."""
         body = self._body(series)
         namespace = body["metadata"]["namespace"]
         # An Event that happened once has no series.
@@ -196,6 +204,7 @@ class EventRecorder:
         series.stored = True
 
     def _body(self, series: _Series) -> Object:
+        """Return the events.k8s.io/v1 Event for the first occurrence in a series of equal Events."""
         said = series.said
         about = series.about
         return {

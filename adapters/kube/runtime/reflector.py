@@ -97,6 +97,7 @@ class Reflector(Generic[V]):
     _urgent: bool = False
 
     def __attrs_post_init__(self) -> None:
+        """Start with an empty cache that is not synced. An urgent reflector retries within seconds."""
         self.synced = Event()
         self.failing: ApiError | None = None
         self.restart_reasons: Counter[str] = Counter()
@@ -152,11 +153,14 @@ class Reflector(Generic[V]):
         return list(self._state.objects.values())
 
     def last_known(self) -> dict[Key, V]:
-        """Return the cache; while the kind is not served, the cache as it was before. Do not modify it."""
+        """Return the cache; while the kind is not served, the cache as it was before. Do not modify it.
+
+        If the kind returns, the caller compares this with the new list to find the deleted objects.
+        """
         return self._state.objects if self.served else self._before_unserved
 
     def by_index(self, token: str) -> list[V]:
-        """Return the cached values of the objects with a token."""
+        """Return the cached values of the objects with this index key, such as a Node's provider id."""
         return self._state.by_index(token)
 
     def feed(self, item: Object) -> None:
@@ -175,15 +179,22 @@ class Reflector(Generic[V]):
         return self._state.is_gone((namespace or "", name))
 
     def expect(self, namespace: str | None, name: str) -> None:
-        """Discard an earlier deletion of this name, because an object is about to be created."""
+        """Forget that an object of this name was deleted, because a new one is about to be created.
+
+        Otherwise `is_gone` would stay true if the response to the creation is lost.
+        """
         self._state.expect((namespace or "", name))
 
     def forget_deletions(self) -> None:
-        """Discard all deletions that were reported so far."""
+        """Forget which objects were seen deleted: another leader may have created them again."""
         self._state.forget_deletions()
 
     async def _list(self) -> float:
-        """List the objects into the cache, and report the changes. Return the seconds until the next step."""
+        """List the objects into the cache, and report the changes. Return the seconds until the next step.
+
+        The first list of a `brief` reflector comes from the server's cache, and its watch starts a moment
+        later. That saves a connection if the cache is dropped by then.
+        """
         was_served = self._state.served
         brief = self._brief and not self.synced.is_set()
         if not brief:
@@ -206,7 +217,11 @@ class Reflector(Generic[V]):
         return (_MOMENT if len(self) else _MOMENT_IF_EMPTY) if brief else 0.0
 
     async def _watch(self, version: str) -> float:
-        """Follow one watch from `version` until it ends. Return the seconds until the next step."""
+        """Follow one watch from `version` until it ends. Return the seconds until the next step.
+
+        Apply each event to the cache. After an interrupted watch, first check for a restore of etcd: the
+        server would accept a watch from a version in its future, and send nothing.
+        """
         seconds = self._random.uniform(*self._lasting)
         begun = self._clock.monotonic()
         delivered = False
@@ -247,6 +262,7 @@ class Reflector(Generic[V]):
         return self._delay_after(error)
 
     async def _went_back(self) -> bool:
+        """Ask the server whether its resourceVersion is older than ours, as after a restore of etcd."""
         current = await self._gateway.current_version(self.resource, self._namespace, self._field_selector)
         return self._state.went_back(current)
 
@@ -269,6 +285,7 @@ class Reflector(Generic[V]):
         return self._backoff.delay(self._failures, self._random)
 
     def _count(self, reason: str) -> None:
+        """Count the end of a watch for metrics. `reason` is `end`, `gone` or `error`."""
         self.restart_reasons[reason] += 1
         self._on_end(reason)
 
@@ -316,5 +333,6 @@ class Reflector(Generic[V]):
             self._on_failing()
 
     def _report(self, change: CacheChange[V] | None) -> None:
+        """Call `on_change` with a change of the cache; None means that nothing has changed."""
         if change is not None:
             self._on_change(change.key, change.old, change.new)

@@ -19,6 +19,7 @@ class Rewrites:
     __slots__ = ("_repeats", "_written")
 
     def __init__(self) -> None:
+        """Start with no write. `_written` will be the hash of the last status that this process wrote."""
         self._written: int | None = None
         self._repeats = Repeats()
 
@@ -26,12 +27,18 @@ class Rewrites:
         """Return the earliest monotonic time for the next write of the status.
 
         `found` is the stored status. The write has to wait only if that is not the one which we wrote last.
+
+        So two installations that keep replacing each other's status slow down.
         """
         due = self._repeats.due(now)
         return due if due > now and hash(found) != self._written else now
 
     def wrote(self, name: str, before: Hashable, after: Hashable, now: float) -> None:
-        """Record a write, which has replaced the status `before`. `name` is the object, for the log."""
+        """Record that we have replaced the status `before` by `after`, at the monotonic time `now`.
+
+        If `before` is not our last write, another program has rewritten the status. Warn when that keeps
+        happening; `name` is the object, for the log.
+        """
         self._repeats.wrote(now, undone=self._written is not None and hash(before) != self._written)
         self._written = hash(after)
         if self._repeats.times == TOLERATED:

@@ -55,7 +55,7 @@ def whole(item: Object, _before: Object | None) -> Object:
 
 
 def no_tokens(_value: object) -> tuple[str, ...]:
-    """Return no tokens: objects are found by their keys only."""
+    """Return no index keys: the default for a cache whose objects are found only by their names."""
     return ()
 
 
@@ -86,6 +86,11 @@ class Watching(Generic[V]):
     """
 
     def __init__(self, read: Read[V], tokens: Tokens[V] = no_tokens, *, labelled: bool = False) -> None:
+        """Start with an empty cache and no resourceVersion, so that the first step is a list.
+
+        `read` returns what the cache keeps of an object, and `tokens` its index keys. `labelled` says that
+        the watch has a label selector, so that a DELETED event may only mean a removed label.
+        """
         self.objects: dict[Key, V] = {}
         self.version: str | None = None
         self.served = True
@@ -104,17 +109,26 @@ class Watching(Generic[V]):
         self._overruled: tuple[dict[Key, _Stamp], dict[Key, _Stamp]] = ({}, {})
 
     def went_back(self, current: str) -> bool:
-        """Whether the server's current version is older than one that a list or the watch has reached."""
+        """Whether the server's current version is older than one that a list or the watch has reached.
+
+        That happens after a restore of etcd. The cache then has to be listed again.
+        """
         return older(current, self._reached)
 
     def listing(self) -> None:
-        """Note that a consistent list is being requested: it includes all our writes so far."""
+        """Remember our own writes and deletions that the watch has not delivered, before a list is sent.
+
+        A consistent list includes them all. So `listed` lets the list overrule them, even if a restore of
+        etcd has set the versions back.
+        """
         self._overruled = ({key: self._stamps[key] for key in self._ahead}, dict(self._buried))
 
     def listed(self, items: Iterable[Object], version: str) -> list[CacheChange[V]]:
-        """Replace the cache by a list, and return the difference. Keys that are ahead of the list stay.
+        """Replace the cache by the items of a list at `version`, and return the difference.
 
-        If `items` raises, nothing changes.
+        Our own writes (`ahead`) and deletions (`buried`) that are newer than the list stay in effect. The
+        list overrules those from before its request, and all of them if versions went back after a restore of
+        etcd. A stamp is an object's uid, version and content hash. If `items` raises, nothing changes.
         """
         before = self.objects
         stamps = self._stamps
@@ -160,7 +174,7 @@ class Watching(Generic[V]):
         return changes
 
     def by_index(self, token: str) -> list[V]:
-        """Return the cached values of the objects with a token."""
+        """Return the cached values of the objects with this index key, such as a Node's provider id."""
         return [self.objects[key] for key in self._by_token.of(token)]
 
     def is_gone(self, key: Key) -> bool:
@@ -189,7 +203,11 @@ class Watching(Generic[V]):
         return self._seen(key, event.object)
 
     def fed(self, item: Object) -> CacheChange[V] | None:
-        """Apply the response to our own write. Return None if the cache does not change."""
+        """Put the response to our own write into the cache, so that the next reconcile sees it.
+
+        Ignore it, and return None, if the cache has this or a later version, or the object was deleted since.
+        Otherwise the key is ahead of the watch, whose older events about it are then ignored.
+        """
         if not self.served or (key := key_of(item)) is None:
             return None
         stamp = _stamp(item)
@@ -205,7 +223,11 @@ class Watching(Generic[V]):
         return self._put(key, stamp, item)
 
     def remove_gone(self, key: Key, uid: str | None) -> CacheChange[V] | None:
-        """Remove an object that the server reported gone. Return None if that name and uid are not cached."""
+        """Remove an object that the server reported gone. Return None if that name and uid are not cached.
+
+        The caller knows this from a 404 or its own deletion, before the watch does. The object is remembered
+        as buried, so that a late watch event cannot bring it back.
+        """
         stamp = self._stamps.get(key)
         if stamp is not None and uid is not None and uid != stamp.uid:
             return None
@@ -238,7 +260,11 @@ class Watching(Generic[V]):
         return news
 
     def _seen(self, key: Key, item: Object) -> CacheChange[V] | None:
-        """Apply an ADDED or MODIFIED event, unless it is stale or changes nothing."""
+        """Apply an ADDED or MODIFIED event, unless it is stale or changes nothing.
+
+        An event is stale if it is about an object known to be deleted (buried), or is older than our own
+        write in the cache (ahead).
+        """
         stamp = _stamp(item)
         old = self._stamps.get(key)
         if self._is_buried(key, stamp):
@@ -253,7 +279,11 @@ class Watching(Generic[V]):
         return self._put(key, stamp, item)
 
     def _deleted(self, key: Key, item: Object) -> CacheChange[V] | None:
-        """Apply a DELETED event, unless it is stale or the object is not cached."""
+        """Apply a DELETED event, unless it is stale or the object is not cached.
+
+        An event is stale if the object was removed already (buried), or if our own write in the cache is
+        newer (ahead).
+        """
         stamp = _stamp(item)
         old = self._stamps.get(key)
         if self._is_buried(key, stamp):
@@ -268,16 +298,24 @@ class Watching(Generic[V]):
         return self._drop(key)
 
     def _note_gone(self, key: Key) -> None:
+        """Remember that an object was deleted, which saves a live read. Forget all if there are too many."""
         if len(self._gone) >= _MOST_GONE:
             self._gone.clear()
         self._gone.add(key)
 
     def _is_buried(self, key: Key, stamp: _Stamp) -> bool:
-        """Whether a stamp belongs to an object known to be deleted, or to an earlier one of that name."""
+        """Return whether an object is one that was removed as deleted, or an earlier one of that name.
+
+        `stamp` has its uid and resourceVersion. A late event or response must not put it back into the cache.
+        """
         buried = self._buried.get(key)
         return buried is not None and (buried.uid == stamp.uid or older(stamp.version, buried.version))
 
     def _put(self, key: Key, stamp: _Stamp, item: Object) -> CacheChange[V]:
+        """Store an object in the cache and its index, and return the change.
+
+        `stamp` has its uid and resourceVersion.
+        """
         old = self.objects.get(key)
         self._gone.discard(key)
         new = self._read(item, old)
@@ -286,6 +324,7 @@ class Watching(Generic[V]):
         return CacheChange(key, old, new)
 
     def _drop(self, key: Key) -> CacheChange[V]:
+        """Remove an object from the cache and its index, and return the change."""
         self._ahead.discard(key)
         del self._stamps[key]
         self._by_token.put(key, ())
@@ -308,6 +347,7 @@ def version_of(item: Object) -> str:
 
 
 def _stamp(item: Object) -> _Stamp:
+    """Return an object's uid and resourceVersion, by which the cache detects stale events."""
     metadata = item.get("metadata")
     found: dict[str, Any] = metadata if isinstance(metadata, dict) else {}
     uid = found.get("uid")
@@ -319,9 +359,10 @@ def _stamp(item: Object) -> _Stamp:
 
 
 def _with_content(stamp: _Stamp, item: Object) -> _Stamp:
-    """Return the stamp with a hash of the object's content.
+    """Return an object's stamp (uid and resourceVersion) with a hash of its content added.
 
-    The hash leaves out apiVersion and kind, because the items of a list may lack them.
+    After a restore of etcd, the server may give out the same version for other content. The hash leaves out
+    apiVersion and kind, because the items of a list may lack them.
     """
     parts = [value for name, value in item.items() if name not in {"apiVersion", "kind"}]
     # Format 2 is the last one in which equal values have equal bytes.

@@ -95,7 +95,10 @@ class Watches:
     _closed: bool = attrs.field(init=False, default=False)
 
     def want(self, user: str, streams: Iterable[WatchSpec[Any]]) -> None:
-        """Set the streams that a user needs from now on. Without streams, the user releases all."""
+        """Set the watches (streams) that `user`, such as a machine's key, needs from now on.
+
+        A watch starts with its first user and stops with its last. Without streams, the user releases all.
+        """
         if self._closed:
             # A stream may still report changes while it is being stopped. They must not start another stream.
             return
@@ -146,7 +149,7 @@ class Watches:
         return reflector is None or (not reflector.synced.is_set() and reflector.failing is None)
 
     def pending_for(self, user: str) -> bool:
-        """Return whether any stream of a user is pending."""
+        """Return whether any watch of `user`, such as a machine's key, still awaits its first list."""
         return any(self.pending(stream) for stream in self._wanted.get(user, ()))
 
     def fault(self, stream: WatchSpec[Any]) -> FivespotError | None:
@@ -195,6 +198,7 @@ class Watches:
         await asyncio.gather(*self._stopping, return_exceptions=True)
 
     def _join(self, user: str, stream: WatchSpec[Any]) -> None:
+        """Add a user to a shared watch, and start the watch if this is its first user."""
         running = self._running.get(stream)
         if running is None:
             running = self._running[stream] = _Running()
@@ -202,6 +206,7 @@ class Watches:
         running.users.add(user)
 
     def _leave(self, user: str, stream: WatchSpec[Any]) -> None:
+        """Remove a user from a shared watch, and stop the watch if this was its last user."""
         running = self._running[stream]
         running.users.discard(user)
         if not running.users:
@@ -209,6 +214,7 @@ class Watches:
             self._stop(running)
 
     def _stop(self, running: _Running) -> None:
+        """Cancel the task of a watch, and keep it until it has ended, so that `close` can await it."""
         running.task.cancel()
         self._stopping.add(running.task)
         running.task.add_done_callback(self._stopping.discard)
@@ -263,7 +269,10 @@ class Watches:
     def _made(
         self, stream: WatchSpec[V], running: _Running, resource: Resource, lost: asyncio.Event
     ) -> Reflector[V]:
-        """Return a new reflector for a stream, with callbacks to this object."""
+        """Return a new reflector for a stream, with callbacks to this object.
+
+        The reflector sets `lost` when the server stops serving the kind.
+        """
         self._metrics.expect_watch(stream.kind)
         return Reflector(
             self._gateway.operations(urgent=stream.urgent),
@@ -283,7 +292,12 @@ class Watches:
         )
 
     def _check_reliability(self, stream: WatchSpec[Any], running: _Running) -> None:
-        """Tell a stream's users when it has been forbidden for long, or has recovered from a long failure."""
+        """Tell a stream's users when it has been forbidden for long, or has recovered from a long failure.
+
+        The reflector calls this after each failure and after a recovery. It updates `running.denied`, which
+        marks the cache as stale. Any other recovery is reported only for a `perishable` stream, whose cache
+        is not trusted during a long failure.
+        """
         reflector = running.reflector
         before = running.denied
         now = self._clock.monotonic()
@@ -322,7 +336,10 @@ class Watches:
         self._report(stream, running)
 
     async def _resolve(self, stream: WatchSpec[Any], running: _Running) -> Resource:
-        """Look up the resource of a stream's kind, and retry until the server serves it."""
+        """Look up the resource of a stream's kind, and retry until the server serves it.
+
+        Store each new error in `running`, log it, and notify the stream's users.
+        """
         fault: FivespotError
         client = self._gateway.operations(urgent=stream.urgent)
         while True:
@@ -363,4 +380,5 @@ class Watches:
         await self._clock.sleep_until(self._clock.monotonic() + (URGENT.most if stream.urgent else seconds))
 
     def _report(self, stream: WatchSpec[Any], running: _Running) -> None:
+        """Notify the users of a watch that its state has changed: it has synced, failed or recovered."""
         self._on_state(stream, frozenset(running.users))

@@ -51,6 +51,7 @@ class WorkQueue(Generic[K]):
     _waited: Callable[[float], None] = lambda _: None
 
     def __attrs_post_init__(self) -> None:
+        """Create the empty queue, and the events with which it wakes the waiting workers."""
         self._since: dict[K, float] = {}
         self._queue: Queue[K] = Queue(self._backoff, self._urgency, self._tenant)
         self._taken_at = self._clock.monotonic()
@@ -126,7 +127,10 @@ class WorkQueue(Generic[K]):
         return self._queue.dirty(key)
 
     def lower_urgency(self, key: K, urgency: Urgency) -> None:
-        """Make a key at most this urgent if it was added again while a worker is processing it."""
+        """Make a key at most this urgent if it was added again while a worker is processing it.
+
+        The present run may have done the urgent part. The rest must not occupy a worker for urgent keys.
+        """
         self._queue.lower_urgency(key, urgency)
 
     def again(self, key: K, least: Urgency = Urgency.ROUTINE) -> bool:
@@ -140,10 +144,11 @@ class WorkQueue(Generic[K]):
         return True
 
     async def get(self, least: Urgency = Urgency.ROUTINE, spare: int = 0) -> K | None:
-        """Return the next key; None if the queue is closed. No other worker gets this key before `done`.
+        """Wait for the next key; None if the queue is closed. No other worker gets this key before `done`.
 
         Keys that are less urgent than `least` are left to other workers, so that this one is free for urgent
-        keys. For `spare`, see `Queue.take`.
+        keys. `spare` is 0 for a regular worker. Otherwise the worker helps only while so many others are busy
+        (`Queue.take`).
         """
         watcher = self._watchers[least, spare]
         async with watcher.turn:
@@ -166,7 +171,10 @@ class WorkQueue(Generic[K]):
             return None
 
     def _notify(self) -> None:
-        """Wake the groups of workers for which a key is ready, or whose next appointment has changed."""
+        """Wake the waiting workers if a key is ready for them, the next due time has changed, or on close.
+
+        Workers that call `get` with the same arguments form a group, of which only one waits for news.
+        """
         times = self._queue.next_due(), self._queue.next_date()
         for group, watcher in self._watchers.items():
             if self._closed or self._queue.ready(*group) or watcher.waits_for != times:

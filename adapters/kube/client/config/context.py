@@ -68,7 +68,7 @@ class Context:
         return f"{source}, server {self.server}"
 
     def with_issued(self, issued: Issued) -> "Context":
-        """Return the context with the credentials of its plugin."""
+        """Return the context with the token, certificate and key that its exec plugin has printed."""
         return attrs.evolve(
             self, token=issued.token, certificate=Pem(issued.certificate), key=Pem(issued.key)
         )
@@ -155,7 +155,11 @@ def pod_context(pod: InCluster, choice: ContextChoice) -> Context:
 
 
 def resolve(merged: Merged, choice: ContextChoice) -> Context:
-    """Return the chosen context of merged kubeconfigs. Raise NoCluster if it is missing or cannot be used."""
+    """Return the chosen context of merged kubeconfigs. Raise NoCluster if it is missing or cannot be used.
+
+    The result has the server, the proxy, and the credentials with the content of their files. A server
+    without TLS gets no credentials, unless it is on loopback and is reached without a proxy.
+    """
     name = choice.context or merged.current
     origin = ", ".join(merged.found)
     if not merged.contexts:
@@ -190,6 +194,10 @@ def resolve(merged: Merged, choice: ContextChoice) -> Context:
 
 
 def _server(cluster: Entry) -> str:
+    """Return the URL in a kubeconfig's cluster entry, without query and fragment.
+
+    A missing scheme means http. Raise NoCluster if the URL is invalid or contains a login.
+    """
     text = cluster.text("server")
     url = text if "://" in text else f"http://{text}"
     if not is_url(url, "http", "https") or "@" in urlsplit(url).netloc:
@@ -198,6 +206,7 @@ def _server(cluster: Entry) -> str:
 
 
 def _proxy(cluster: Entry) -> str:
+    """Return the `proxy-url` of a kubeconfig's cluster entry, or "". Raise NoCluster if it is invalid."""
     url = cluster.text("proxy-url")
     if url and not is_proxy_url(url):
         raise cluster.refused("proxy-url", "write a URL that begins with http://, https:// or socks5://")
@@ -205,7 +214,11 @@ def _proxy(cluster: Entry) -> str:
 
 
 def _impersonation(user: Entry, choice: ContextChoice) -> tuple[tuple[str, str], ...]:
-    """Return the headers of "User impersonation" in kubernetes.io/docs/reference/access-authn-authz."""
+    """Return the headers of "User impersonation" in kubernetes.io/docs/reference/access-authn-authz.
+
+    `--as` and `--as-group` in `choice` override the fields of the kubeconfig's `user`. Raise NoCluster for
+    groups, a uid or extra fields without a user name, and for a value with control characters.
+    """
     name = choice.acting_as or user.text("as")
     extra = user.part("as-user-extra")
     fields = [("User", name), ("Uid", user.text("as-uid"))]
@@ -224,6 +237,10 @@ def _impersonation(user: Entry, choice: ContextChoice) -> tuple[tuple[str, str],
 
 
 def _with_tls(context: Context, cluster: Entry) -> Context:
+    """Return the context with the TLS settings of a kubeconfig's cluster entry.
+
+    Raise NoCluster if the entry both names a certificate authority and turns verification off.
+    """
     authority = _pem(cluster, "certificate-authority", context.files)
     insecure = cluster.flag("insecure-skip-tls-verify")
     if insecure and authority.content:
@@ -274,7 +291,11 @@ def _token(user: Entry, files: Files) -> str:
 
 
 def _pem(entry: Entry, field: str, files: Files) -> Pem:
-    """Return the PEM text from the file that `field` names, or from the inline `<field>-data`."""
+    """Return the PEM text from the file that `field` names, or from the inline `<field>-data`.
+
+    The result is empty if the kubeconfig entry has neither. Raise NoCluster if it has both, or if the file or
+    the base64 cannot be read.
+    """
     path = entry.path(field)
     inline = entry.text(f"{field}-data")
     if path and inline:
@@ -288,6 +309,11 @@ def _pem(entry: Entry, field: str, files: Files) -> Pem:
 
 
 def _file(entry: Entry, field: str, path: Path, files: Files) -> bytes:
+    """Return the content of the file at `path`, which `field` of a kubeconfig entry names.
+
+    `files` remembers the file, so that renewed credentials are noticed later. Raise NoCluster, naming the
+    field, if the file is unreadable or empty.
+    """
     try:
         content = files.read(path)
     except OSError as error:

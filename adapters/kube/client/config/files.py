@@ -37,7 +37,7 @@ class Entry:
     place: str = ""
 
     def refused(self, field: str, remedy: str) -> NoCluster:
-        """Return the error for a field."""
+        """Return the error for an invalid field of a kubeconfig: its file, its position and the remedy."""
         return NoCluster(f"{self.file}: {self.place}{field}: {remedy}")
 
     def text(self, field: str) -> str:
@@ -66,13 +66,19 @@ class Entry:
         return Path(os.path.normpath(Path(self.file).absolute().parent / name)) if name else None
 
     def _entry(self, name: str, value: object) -> "Entry":
+        """Return the value of the field `name` as a nested Entry, which knows its position for messages."""
         return Entry(self._checked(name, value, dict), self.file, f"{self.place}{name}.")
 
     def _items(self, field: str) -> list[tuple[str, object]]:
+        """Return the items of a list field, each with its name for messages, such as `users[0]`."""
         items = self._checked(field, self.fields.get(field), list)
         return [(f"{field}[{number}]", item) for number, item in enumerate(items)]
 
     def _checked(self, field: str, value: object, kind: type) -> Any:
+        """Return the value of a kubeconfig field, or the empty value of the type `kind` if it is None.
+
+        Raise NoCluster if the value has another type, or is a string with NUL or a lone surrogate.
+        """
         if value is not None and not isinstance(value, kind):
             raise self.refused(field, f"write {_TYPES[kind]}")
         if isinstance(value, str) and re.search("[\0\ud800-\udfff]", value):
@@ -87,11 +93,14 @@ class Files:
     stamps: dict[Path, object] = attrs.field(factory=dict)
 
     def note(self, path: Path) -> None:
-        """Remember the state of a file. It need not exist."""
+        """Remember the present state of a file, so that `changed` notices a rewrite. It need not exist."""
         self.stamps.setdefault(path, file_stamp(path))
 
     def read(self, path: Path) -> bytes:
-        """Return the content of a file; raise OSError if it cannot be read."""
+        """Return the content of a kubeconfig or credential file, and remember its state for `changed`.
+
+        Raise OSError if it cannot be read or is too large.
+        """
         self.note(path)
         content = b""
         with path.open("rb") as file:
@@ -102,7 +111,10 @@ class Files:
         return content
 
     def changed(self, but: Path | None = None) -> bool:
-        """Return whether any file except `but` has changed, appeared or disappeared."""
+        """Return whether any file except `but` has changed, appeared or disappeared since it was read.
+
+        The caller then loads the credentials again.
+        """
         return any(file_stamp(path) != stamp for path, stamp in self.stamps.items() if path != but)
 
 
@@ -167,6 +179,7 @@ for _tag in ("timestamp", "value"):
 
 
 def _parse(content: bytes, file: str) -> Entry:
+    """Decode and parse the content of the kubeconfig `file`. Raise NoCluster if it is no kubeconfig."""
     try:
         config = _first_document(content.decode("utf-16" if is_marked_utf16(content) else "utf-8-sig"))
     except UnicodeDecodeError as error:
@@ -183,6 +196,10 @@ def _parse(content: bytes, file: str) -> Entry:
 
 
 def _first_document(text: str) -> object:
+    """Parse a text as JSON, or else return its first YAML document; None if it has none.
+
+    Tabs between tokens become spaces first: YAML allows them there, but PyYAML does not.
+    """
     try:
         return json.loads(text)
     except ValueError:

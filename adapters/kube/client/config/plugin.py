@@ -58,7 +58,10 @@ class Plugin:
         return self.mode != "Never" and os.isatty(0)
 
     def environment(self) -> dict[str, str]:
-        """Return the whole environment of the plugin."""
+        """Return the environment for a kubeconfig's exec plugin.
+
+        It has our own variables, those from the kubeconfig, and the request in $KUBERNETES_EXEC_INFO.
+        """
         spec = {**self.spec, "interactive": self.interactive()}
         info = json.dumps(
             {"kind": "ExecCredential", "apiVersion": self.entry.text("apiVersion"), "spec": spec},
@@ -67,6 +70,7 @@ class Plugin:
         return {**os.environ, **self.variables, "KUBERNETES_EXEC_INFO": info}
 
     def _failed(self, how: str) -> NoCluster:
+        """Return the error for a failed exec plugin. `how` continues a sentence after the program's name."""
         return self.entry.refused("command", f"{self.command[0]} {how}")
 
     def not_started(self, error: OSError) -> NoCluster:
@@ -75,7 +79,10 @@ class Plugin:
         return self._failed(f"cannot be started: {error.strerror}; {hint}")
 
     def issued(self, status: int, output: bytes) -> Issued:
-        """Return the credentials of a run with this exit status. Raise NoCluster if there are none."""
+        """Parse the ExecCredential that an exec plugin has printed, and return its credentials.
+
+        Raise NoCluster if the exit `status` is not 0, or if `output` has no usable credentials.
+        """
         if status:
             raise self._failed(f"ended with exit status {status}; see its own message, or log in again")
         version = self.entry.text("apiVersion")
@@ -100,7 +107,11 @@ class Plugin:
 
 
 def plugin_of(user: Entry, cluster: Entry, authority: bytes) -> Plugin | None:
-    """Return the plugin of a user, if it has one. Raise NoCluster if kubectl would refuse its fields."""
+    """Return the exec plugin of a kubeconfig's user; None if it has none.
+
+    With `provideClusterInfo`, the plugin gets the fields of `cluster` and its CA certificates, `authority`.
+    Raise NoCluster if kubectl would refuse the fields.
+    """
     if user.fields.get("exec") is None:
         return None
     entry = user.part("exec")

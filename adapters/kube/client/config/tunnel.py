@@ -67,11 +67,13 @@ def _ask_socks(proxy: socket.socket, host: bytes, port: int, login: list[bytes])
 
 
 def _counted(text: bytes) -> bytes:
+    """Return the bytes with a length byte in front, as SOCKS5 encodes names and passwords."""
     _require(len(text) <= _LONGEST, f"takes names and passwords of at most {_LONGEST} bytes")
     return bytes([len(text)]) + text
 
 
 def _receive(proxy: socket.socket, count: int) -> bytes:
+    """Read exactly `count` bytes from the proxy. Raise ConnectionError if it closes the connection."""
     received = b""
     while len(received) < count:
         piece = proxy.recv(count - len(received))
@@ -81,5 +83,6 @@ def _receive(proxy: socket.socket, count: int) -> bytes:
 
 
 def _require(holds: object, otherwise: str) -> None:
+    """Raise ConnectionError unless `holds` is true. `otherwise` says what the proxy did wrong."""
     if not holds:
         raise ConnectionError(f"the proxy {otherwise}")

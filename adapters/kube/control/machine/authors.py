@@ -33,6 +33,11 @@ class Authors:
     """
 
     def __init__(self, gateway: Gateway, clock: Clock, metrics: Metrics) -> None:
+        """Prepare the pod conditions and Events that tell the authors of pods why 5-Spot ends them.
+
+        `gateway` is the client of the cluster in which the pods run. No task starts before the first pod
+        ends.
+        """
         self._gateway = gateway
         self._clock = clock
         self._metrics = metrics
@@ -46,7 +51,11 @@ class Authors:
         self._refused = False
 
     async def mark(self, pod: DeletePod) -> None:
-        """Give a pod the condition DisruptionTarget. If that is slow, return, and let the request go on."""
+        """Give a pod the condition DisruptionTarget before its deletion, if the action has a reason.
+
+        With it, a Job need not count the pod's end as a failure. If the patch is slow, return and let it go
+        on, so that the deletion is not delayed.
+        """
         if pod.why is not None:
             task = asyncio.create_task(_while_leading(self._mark(pod, pod.why)), name="mark a pod")
             self._marking.add(task)
@@ -55,7 +64,10 @@ class Authors:
             self._quiet_until = self._clock.monotonic() + _YIELD_SECONDS
 
     def count_ended(self, pod: DeletePod | EvictPod) -> None:
-        """Count a pod that we have ended, and publish an Event later."""
+        """Count a pod that we have deleted or evicted, and queue an Event that tells its author why.
+
+        The first call starts the task that publishes the Events. Do nothing if the action has no reason.
+        """
         if (why := pod.why) is None:
             return
         self._metrics.pod_ended(why.cause)
@@ -74,10 +86,14 @@ class Authors:
         await cancel_and_wait(*tasks)
 
     async def _yield_to_deletions(self) -> None:
+        """Sleep briefly if a pod is just being deleted, so that the API server handles deletions first."""
         await asyncio.sleep(max(0, min(self._quiet_until - self._clock.monotonic(), _YIELD_SECONDS)))
 
     async def _mark(self, pod: DeletePod, why: Disruption) -> None:
-        """Patch the pod's condition, and log only the first failure in a row."""
+        """Patch the condition DisruptionTarget into a pod's status. Log only the first failure in a row.
+
+        Only a few patches run at once. A patch that has waited too long first lets the deletions pass.
+        """
         late_at = self._clock.monotonic() + BORROWER_WRITE_TIMEOUT
         condition = pod_condition(why, self._clock.now())
         try:
@@ -95,6 +111,7 @@ class Authors:
 
 
 async def _while_leading(work: Coroutine[Any, Any, None]) -> None:
+    """Run background work, and end it quietly if this process loses leadership."""
     # The election ends the process.
     with contextlib.suppress(LeadershipLost):
         await work

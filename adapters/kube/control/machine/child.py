@@ -45,7 +45,10 @@ class Child:
         return cached_view(nodes, None, name) if (nodes := self.nodes) is not None else Absent()
 
     def matching(self, *tokens: str) -> list[NodeView]:
-        """Return the cached Nodes that have one of these tokens."""
+        """Return the cached Nodes that have one of these index keys.
+
+        A token is a Node's provider id, or the machine that the Node names.
+        """
         if (nodes := self.nodes) is None:
             return []
         return [view.value for token in tokens for view in nodes.by_index(token) if isinstance(view, Present)]
@@ -57,7 +60,10 @@ class Child:
         return nodes.failing if nodes is not None and nodes.failing_for > UNRELIABLE_AFTER else None
 
     def unreadable(self, fault: FivespotError | None, otherwise: str) -> Unknown:
-        """Return Unknown, with the reason why a part of this cluster cannot be read, and the remedy."""
+        """Return Unknown, with the reason why a part of this cluster cannot be read, and the remedy.
+
+        `fault` is the error of the read. Without one, `otherwise` is the message.
+        """
         found = unreachable(fault, otherwise)
         return attrs.evolve(found, why=found.why + self.remedy(fault))
 
@@ -78,9 +84,10 @@ class Child:
         await self.gateway.close()
 
     async def retire(self, written: Callable[[], Awaitable[None]]) -> None:
-        """Stop the streams, and close the client when `written` and its requests in flight have ended.
+        """Close a connection that is no longer needed, but let its requests in flight finish.
 
-        A cancelled request may still have been applied.
+        A cancelled request may still have been applied. The watches stop at once. `written` waits for the end
+        of the running writes to this cluster.
         """
         await self.watches.close()
         await written()
@@ -90,7 +97,10 @@ class Child:
 
 
 def unreachable(fault: FivespotError | None, otherwise: str) -> Unknown:
-    """Return Unknown, with the reason why a child cluster, or a part of one, cannot be read."""
+    """Return Unknown, with the reason why a child cluster, or a part of one, cannot be read.
+
+    The type of `fault` selects the reason. Without a fault, `otherwise` is the message.
+    """
     known = (
         (SecretMissing, reasons.KUBECONFIG_MISSING),
         (KubeconfigRejected, reasons.KUBECONFIG_REJECTED),

@@ -48,7 +48,11 @@ class ChildWrites:
     metrics: Metrics
 
     async def perform(self, action: act.Action, outcome: Outcome) -> None:
-        """Send the request of one action."""
+        """Send the request of one action on a Node, a pod or an agent's ConfigMap to the child cluster.
+
+        The response for a Node or ConfigMap updates the cache. Ended pods and blocked evictions are added to
+        `outcome`.
+        """
         match action:
             case act.Cordon() | act.Uncordon():
                 mark = action.mark if isinstance(action, act.Cordon) else None
@@ -87,10 +91,16 @@ class ChildWrites:
                 raise TypeError(f"no way to perform {action!r}")
 
     async def _patch_node(self, node: str, patch: Mapping[str, Any], manager: str) -> None:
+        """Merge-patch a Node as the field manager `manager`, and cache the result for the next reconcile."""
         body = await self.client.merge_patch(NODES, None, node, patch, field_manager=manager)
         self.child.watches.feed(streams.NODES, body)
 
     async def _write_agent_config(self, action: act.WriteAgentConfig) -> None:
+        """Create or update the ConfigMap that configures a Node's agent, and cache the result.
+
+        The Node is its owner reference, so it is deleted with the Node. An update removes the entry
+        `FULL_KEY` if the new configuration does not need it.
+        """
         name = f"{AGENT_CONFIG_PREFIX}{action.node}"
         owner = {"apiVersion": "v1", "kind": "Node", "name": action.node, "uid": action.node_uid}
         body: dict[str, Object] = {
@@ -116,6 +126,10 @@ class ChildWrites:
         self.child.watches.feed(streams.AGENT_CONFIGS, written)
 
     async def _set_taints(self, action: act.SetTaints) -> None:
+        """Replace a Node's taints, and record in an annotation which of them 5-Spot has applied.
+
+        The patch replaces the whole list, so the resourceVersion guards the taints of other controllers.
+        """
         taints = [_taint(taint) for taint in action.taints]
         annotation = taints_annotation(action.applied) if action.applied else None
         meta = {"resourceVersion": action.resource_version, "annotations": {APPLIED_TAINTS: annotation}}
@@ -123,6 +137,10 @@ class ChildWrites:
         await self._patch_node(action.node, patch, TAINT_FIELD_MANAGER)
 
     async def _change_node(self, action: act.ChangeNode) -> None:
+        """Change a Node's taints, cordon, labels and annotations in one patch, at the given resourceVersion.
+
+        If `taints` or `cordoned` is None, that field stays as it is.
+        """
         spec: dict[str, Any] = {}
         if action.taints is not None:
             spec["taints"] = [_taint(taint) for taint in action.taints] or None
@@ -136,6 +154,10 @@ class ChildWrites:
         await self._patch_node(action.node, {"spec": spec, "metadata": meta}, FIELD_MANAGER)
 
     async def _delete_pod(self, action: act.DeletePod, outcome: Outcome) -> None:
+        """Mark a pod as disrupted, delete it without an eviction, and add it to `outcome.evicted`.
+
+        A pod that is already gone counts as deleted, but gets no Event.
+        """
         await self.child.authors.mark(action)
         deletion = self.client.delete(
             PODS, action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds
@@ -145,6 +167,10 @@ class ChildWrites:
         outcome.evicted.add(action.uid)
 
     async def _evict(self, action: act.EvictPod, outcome: Outcome) -> None:
+        """Evict a pod, and record in `outcome` that it was evicted or that a disruption budget blocks it.
+
+        It is no error if the pod is gone or its namespace is being deleted. Other failures are raised.
+        """
         try:
             await self.client.evict(
                 action.namespace, action.name, uid=action.uid, grace_seconds=action.grace_seconds

@@ -101,11 +101,16 @@ class Children:
     pacing: Pacing = attrs.field(init=False)
 
     def __attrs_post_init__(self) -> None:
+        """Set up the watches of kubeconfig Secrets, and the pacing of Node writes that others undo."""
         self._secrets = Secrets(self._gateway, self._clock, on_news=self._secret_news, metrics=self._metrics)
         self.pacing = Pacing(self._clock, self._enqueue)
 
     def want(self, user: str, key: ChildKey | None) -> None:
-        """Set the child cluster that a machine needs; None releases it."""
+        """Set the child cluster that the machine with the key `user` needs; None releases it.
+
+        The first machine of a cluster starts the watch of its kubeconfig Secret and the connection. The last
+        one that leaves ends both.
+        """
         before = self._by_user.get(user)
         if before == key or self._closed:
             return
@@ -133,7 +138,11 @@ class Children:
         return entry.child if entry.child is not None else entry.why
 
     def lost(self, key: ChildKey) -> Unknown | None:
-        """Return why the connection that `get` returns has no kubeconfig any more; None if it has one."""
+        """Return why a cluster's kubeconfig is missing or unusable while its old connection is kept.
+
+        The connection is kept so that machines can still give their hosts back. Return None in all other
+        cases.
+        """
         entry = self._entries.get(key)
         if entry is None or entry.kept_until is None:
             return None
@@ -159,6 +168,7 @@ class Children:
         await asyncio.gather(*stopping, *self._ending, return_exceptions=True)
 
     def _enqueue(self, user: str) -> None:
+        """Requeue the machine with the key `user`, if it still uses a child cluster."""
         if (key := self._by_user.get(user)) is not None:
             self._on_state(key, frozenset({user}))
 
@@ -177,24 +187,27 @@ class Children:
             self._end(self._stop(key, entry))
 
     async def _stop(self, key: ChildKey, entry: _Entry) -> None:
+        """Stop following a cluster's kubeconfig, and close its connection after the running writes end."""
         await cancel_and_wait(entry.task)
         if entry.child is not None:
             await self.writes.finished(key)
             await entry.child.close()
 
     def _end(self, ending: Coroutine[Any, Any, None]) -> None:
+        """Run the shutdown of a connection in the background. `close` waits for it."""
         task = asyncio.create_task(ending)
         self._ending.add(task)
         task.add_done_callback(self._ending.discard)
 
     def _secret_news(self, key: ChildKey) -> None:
+        """Wake the task that maintains a cluster's connection: its Secret was read, changed or failed."""
         if (entry := self._entries.get(key)) is not None:
             entry.news.set()
 
     async def _keep(self, key: ChildKey, entry: _Entry) -> None:
-        """Keep the connection in line with its Secret, until cancelled.
+        """Keep the connection to a child cluster in line with its kubeconfig Secret, until cancelled.
 
-        Also tell its machines when the cluster stops responding, or responds again.
+        Also requeue the cluster's machines when it stops responding, or responds again.
         """
         silent = False
         while True:
@@ -212,6 +225,8 @@ class Children:
         """Connect with the kubeconfig that the Secret has now. On failure, `get` returns the reason.
 
         Raise nothing: no code awaits this task, so an exception would end it unnoticed.
+
+        The controller's own cluster needs no Secret: it gets a second client with the controller's account.
         """
         if key == OWN_CLUSTER:
             if entry.child is None:
@@ -249,7 +264,11 @@ class Children:
             await self._swap(key, entry, self._made(key, entry, gateway), text)
 
     def _refuse(self, key: ChildKey, entry: _Entry, text: str | None, found: Unknown) -> None:
-        """Record why the Secret gives no usable kubeconfig, and tell the machines. Keep an old connection."""
+        """Record why the Secret gives no usable kubeconfig, and requeue the machines if that is news.
+
+        `found` is the reason. `text` is the rejected kubeconfig, which is not tried again; None if the Secret
+        is unreadable. An existing connection is kept for now, so that machines can give their hosts back.
+        """
         grant = f"; run: {PRINT_ROLES}" if found.reason == reasons.PERMISSION_DENIED else ""
         why = Unknown(found.reason, f"Secret {key.namespace}/{key.secret}: {found.why}{grant}")
         entry.text = text
@@ -263,7 +282,10 @@ class Children:
         self._on_state(key, frozenset(entry.users))
 
     def _drop_if_unneeded(self, key: ChildKey, entry: _Entry) -> None:
-        """Close a connection without a kubeconfig once no machine needs it."""
+        """Close a connection whose kubeconfig is lost, once no machine has needed it for `_LINGER` seconds.
+
+        A machine needs it while it has a host to give back. After the close, the machines are requeued.
+        """
         if entry.child is None or entry.kept_until is None:
             return
         if any(map(self._needs_access, entry.users)):
@@ -305,6 +327,7 @@ class Children:
         heard = asyncio.Event()
 
         def state(stream: WatchSpec[Any], users: frozenset[str]) -> None:
+            """Requeue the machines that wait for a watch that has synced, failed or recovered."""
             # The Nodes concern all machines of the child; other streams concern only their users.
             if stream == NODES:
                 heard.set()

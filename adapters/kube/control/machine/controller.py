@@ -62,6 +62,20 @@ class MachineController:
         resync: float | None = RESYNC,
         keeps_records: bool = True,
     ) -> None:
+        """Wire up the work queues, watches and metrics of the controller. Nothing runs before `run`.
+
+        Args:
+            gateway: the client for the management cluster.
+            clock: the source of all times.
+            policy: the settings for the decisions about all machines.
+            allowed: the API groups of the objects that a spec may embed.
+            allow_local_child: whether a child cluster may have a local address.
+            workers: the number of ordinary workers. Urgent machines have more of their own.
+            caps: the limits on machines that join, or drain, at the same time.
+            metrics: where to count; None for a new set.
+            resync: seconds between reconciles of all machines; None for no resync.
+            keeps_records: whether to keep `status.record`, the data of `5spot history`.
+        """
         self._gateway = gateway
         self._metrics = metrics or Metrics()
         self._clock = clock
@@ -128,14 +142,17 @@ class MachineController:
         resource = await self._gateway.resolve(MACHINES.group, MACHINES.kind, MACHINES.version)
 
         def reconcile(key: str, *, urgent: bool) -> Awaitable[Result]:
+            """Reconcile one machine. An urgent one uses the client with reserved request slots."""
             reconciler = reserved if urgent else ordinary
             return reconciler.reconcile(key, self._views[key], self._memory.setdefault(key, Memory()))
 
         def stop_work(key: str, **_: bool) -> Awaitable[Result]:
+            """Cordon a machine's Node and delete its pods if the owner waits for the host."""
             # The loop passes `urgent`, which is always true here: it has only urgent workers.
             return reserved.stop_work(self._views[key], self._memory.setdefault(key, Memory()))
 
         async def check_spec(key: str) -> None:
+            """Check a machine's spec by a dry run in the background, then requeue it to report the result."""
             if key in self._views and key in self._memory:
                 await ordinary.check_spec(self._views[key], self._memory[key])
                 self._loop.enqueue([key], self._router.urgency(key, changed=False))
@@ -175,7 +192,11 @@ class MachineController:
         return list(self._views.values())
 
     def _changed(self, key: str) -> None:
-        """Enqueue a changed machine in the `_stopping` loop too, if its pods may have to stop at once."""
+        """Enqueue a changed machine in the `_stopping` loop too, if its pods may have to stop at once.
+
+        That is so after a reclaim request or with the kill switch. The loop has its own workers, so the pods
+        end even while the ordinary reconciles hang in requests to the management cluster.
+        """
         view = self._views[key]
         memory = self._memory.get(key)
         if memory is not None and memory.owner_waits_since is not None:
@@ -190,9 +211,15 @@ class MachineController:
             self._stopping.enqueue([key])
 
     def _urgency(self, key: str) -> Urgency:
+        """Return a changed machine's priority in the queue. The loop is built before the router exists."""
         return self._router.urgency(key)
 
     def _reconciler(self, resource: Resource, recording: Recording, *, urgent: bool) -> Reconciler:
+        """Build a Reconciler that reads the caches and writes to the real clusters.
+
+        `resource` is that of ScheduledMachines, and `recording` says how to keep `status.record`. With
+        `urgent`, its requests use reserved slots, so that a reclaim does not queue behind other requests.
+        """
         gateway = self._gateway
         clock = self._clock
         metrics = self._metrics
@@ -229,6 +256,7 @@ class MachineController:
         )
 
     def _count(self, key: str, result: Result, seconds: float) -> None:
+        """Record a finished reconcile in the metrics: its error, and its result and duration by phase."""
         if (error := result.error) is not None:
             self._metrics.failed(error.reason if isinstance(error, StepFailed) else type(error).__name__)
         if (view := self._views.get(key)) is not None:

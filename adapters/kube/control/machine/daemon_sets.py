@@ -37,9 +37,11 @@ class DaemonSets:
     _missing: set[_Ref] = attrs.field(init=False, factory=set)
 
     def want(self, machine: str, pods: Iterable[PodView]) -> None:
-        """Set the pods of a machine, and start the checks that are missing.
+        """Set the pods on a machine's Node, and start checking that the DaemonSets which they name exist.
 
-        A pod that ends soon starts no check: on a host that sleeps, it outlasts its deleted DaemonSet.
+        A drain spares the pods of DaemonSets, and any pod's author can name one. Checks that no machine needs
+        any more are cancelled. A pod that ends soon starts no check: on a host that sleeps, it outlasts its
+        deleted DaemonSet.
         """
         before = self._named.pop(machine, set())
         claims = (((pod.namespace, pod.controller), pod) for pod in pods if pod.daemon and pod.controller)
@@ -54,14 +56,20 @@ class DaemonSets:
                 self._missing.discard(ref)
 
     def corrected(self, pods: Known[tuple[PodView, ...]]) -> Known[tuple[PodView, ...]]:
-        """Return the pods, with `daemon` cleared for those whose DaemonSet is known not to exist."""
+        """Return the pods, with `daemon` cleared for those whose DaemonSet is known not to exist.
+
+        So a pod cannot escape a drain by a false owner reference.
+        """
         if not self._missing or not isinstance(pods, Present):
             return pods
         false = {pod.uid for pod in pods.value if (pod.namespace, pod.controller) in self._missing}
         return Present(tuple(attrs.evolve(it, daemon=False) if it.uid in false else it for it in pods.value))
 
     async def wait_for_checks(self, machine: str, seconds: float) -> None:
-        """Wait until each check for a machine has had a response or an error, or the time is up."""
+        """Wait at most `seconds` for the lookups of the DaemonSets that a machine's pods name.
+
+        A lookup counts as soon as its first request has had a response or an error.
+        """
         until = self._clock.monotonic() + seconds
         for _, tried in [self._checks[ref] for ref in self._named.get(machine, ())]:
             await event_or_time(tried, self._clock, until)
@@ -72,7 +80,11 @@ class DaemonSets:
         await asyncio.gather(*tasks, return_exceptions=True)
 
     async def _check(self, ref: _Ref, tried: asyncio.Event) -> None:
-        """Retry until it is known whether a DaemonSet exists. If it does not, requeue its pods' machines."""
+        """Retry until it is known whether a DaemonSet exists. If it does not, requeue its pods' machines.
+
+        Those pods then have to leave like any other. `ref` is a namespace and an owner reference. `tried` is
+        set after the first attempt, even if it fails.
+        """
         for failures in itertools.count(1):
             try:
                 exists = await self._exists(*ref)
@@ -89,6 +101,7 @@ class DaemonSets:
             self._enqueue(frozenset(key for key, named in self._named.items() if ref in named))
 
     async def _exists(self, namespace: str, owner: OwnerReference) -> bool:
+        """Return whether the DaemonSet in a pod's owner reference exists, with the same uid."""
         # No DaemonSet has an invalid name, and the request for one could fail at every retry.
         valid = re.fullmatch("[a-z0-9][a-z0-9.-]{0,252}", owner.name)
         if not valid or (resource := await self._resource(group_of(owner.api_version))) is None:

@@ -43,6 +43,7 @@ class SpecChecks:
     """Checks specs, and remembers the field names that have passed a short check."""
 
     def __init__(self) -> None:
+        """Start a bounded memory of the field names that have passed a dry run, to save equal requests."""
         self._passed: deque[frozenset[tuple[str, ...]]] = deque(maxlen=_MOST_REMEMBERED)
 
     async def check(self, client: Operations, obs: Observation, now: datetime) -> SpecCheck:
@@ -57,6 +58,11 @@ class SpecChecks:
         return await dry_run(client, machine, obs.capi_version, now)
 
     async def _passes(self, client: Operations, namespace: str, create: Create) -> bool:
+        """Return whether the API server accepts the fields of this object, by a dry run.
+
+        Only the field names determine whether an object has unknown fields. So skip the request if the same
+        names have passed before, as they do for a fleet of similar machines.
+        """
         if (names := field_names(create)) not in self._passed:
             if await _try(client, namespace, create) is not None:
                 return False
@@ -65,7 +71,10 @@ class SpecChecks:
 
 
 async def dry_run(client: Operations, machine: MachineView, capi_version: str, now: datetime) -> SpecCheck:
-    """Return whether the API server would create the objects of a machine. An invalid spec has none."""
+    """Return whether the API server would create the objects of a machine. An invalid spec has none.
+
+    This sends the creations of its Machine, bootstrap and infrastructure objects as dry runs.
+    """
     spec = machine.spec
     creates = creations(machine.metadata, spec, machine.made_of, capi_version) if spec is not None else ()
     errors = await asyncio.gather(*(_try(client, machine.metadata.namespace, create) for create in creates))
@@ -92,21 +101,32 @@ class LaterDryRuns:
     """Checks each added key in the background, after `wait_for_turn`. So no reconcile waits for a dry run."""
 
     def __init__(self, clock: Clock, wait_for_turn: Callable[[], Awaitable[None]]) -> None:
+        """Create the queue of machines whose spec needs a dry run.
+
+        `wait_for_turn` is awaited before each dry run, so that reconciles go first.
+        """
         self._queue: WorkQueue[str] = WorkQueue(clock, tenant=namespace_of)
         self._wait_for_turn = wait_for_turn
 
     def add(self, key: str) -> None:
-        """Ask for a dry run, unless one is under way."""
+        """Queue a background dry run of the spec of the machine `key`, unless one is under way."""
         if key not in self._queue.processing:
             self._queue.add(key)
 
     async def run(self, check: Callable[[str], Awaitable[None]]) -> None:
-        """Work until cancelled."""
+        """Call `check` for each queued machine until cancelled.
+
+        Half of the workers are spares, which serve other namespaces while all regular ones are busy.
+        """
         async with asyncio.TaskGroup() as group:
             for spare in (0, _WORKERS) * _WORKERS:
                 group.create_task(self._work(check, spare))
 
     async def _work(self, check: Callable[[str], Awaitable[None]], spare: int) -> None:
+        """Run one worker: take machine keys from the queue, and make the dry run of each with `check`.
+
+        `spare` is 0 for a regular worker. Otherwise the worker helps only while so many others are busy.
+        """
         while (key := await self._queue.get(spare=spare)) is not None:
             await self._wait_for_turn()
             try:

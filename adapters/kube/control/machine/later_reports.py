@@ -22,6 +22,7 @@ class LaterReports:
     """
 
     def __init__(self, clock: Clock, wake: Callable[[Iterable[str]], None]) -> None:
+        """Start with no delayed status write. `wake` requeues the machines whose delay is over."""
         self._clock = clock
         self._wake = wake
         self._waiting: set[str] = set()
@@ -29,11 +30,17 @@ class LaterReports:
         self._lull_at = float("-inf")
 
     def waits(self, key: str) -> bool:
-        """Return whether the first status write of a machine has to wait."""
+        """Return whether the first status write of a machine has to wait.
+
+        It waits during a burst of creations: a status is the slowest write, and no host waits for it.
+        """
         return key in self._waiting
 
     def created(self, key: str) -> None:
-        """Record that a machine's objects were created. Delay its status if another's were just created."""
+        """Record that a machine's objects were created. Delay its status if another's were just created.
+
+        In a burst, the creations then go first: a status is the slowest write, and no host waits for it.
+        """
         now = self._clock.monotonic()
         if now < self._lull_at:
             self._waiting.add(key)
@@ -41,7 +48,10 @@ class LaterReports:
         self._lull_at = now + _LULL
 
     async def run(self) -> None:
-        """Wake the waiting machines when the creations pause, or after `_LONGEST`. Run until cancelled."""
+        """Requeue the machines whose first status write was delayed by a burst of creations.
+
+        That happens when the creations pause, or after `_LONGEST` seconds. Run until cancelled.
+        """
         while True:
             await self._begun.wait()
             latest = self._clock.monotonic() + _LONGEST

@@ -37,7 +37,10 @@ class LiveReads:
     _checks: SpecChecks = attrs.field(init=False, factory=SpecChecks)
 
     async def read(self, obs: Observation, part: Part) -> Known[Any]:
-        """Return one part; Unknown if it cannot be read."""
+        """Read one part of an observation from the API server; Unknown if it cannot be read.
+
+        A decision asks for this when the cache, which may be stale, is not proof enough.
+        """
         if part is Part.NODE:
             # The server cannot search by provider id, so the cache has to do.
             return Absent(live=True) if isinstance(obs.node, Absent) else obs.node
@@ -49,6 +52,11 @@ class LiveReads:
             return unreadable(error, "")
 
     async def _in_management(self, obs: Observation, part: Part) -> Known[Any]:
+        """Read one part of an observation live from the management cluster.
+
+        The part is the dry run of the spec, the machine's host in a k0smotron pool, the Cluster, or one of
+        the machine's Machine, bootstrap and infrastructure objects.
+        """
         machine = obs.machine
         meta = obs.machine.metadata
         client = self._gateway.operations(urgent=self._urgent)
@@ -65,6 +73,7 @@ class LiveReads:
         return await _get(client, self._watches, stream, meta.namespace, meta.name)
 
     async def _in_child(self, obs: Observation, part: Part) -> Known[Any]:
+        """Read one part of an observation live from the child cluster; Unknown, with why, if that fails."""
         child = self._children.get(child_key(obs.machine))
         if isinstance(child, Unknown):
             return child
@@ -76,7 +85,11 @@ class LiveReads:
             return child.unreadable(None, f"its pods were not listed within {URGENT_TIMEOUT:g} s")
 
     async def _from(self, child: Child, obs: Observation, part: Part) -> Known[Any]:
-        """Read one part of an observation from the child cluster: the last Node, the pods or the volumes."""
+        """Read one part of an observation from the child cluster: the last Node, the pods or the volumes.
+
+        The last Node is the one that the machine had before. The volumes are only those that block the Node's
+        removal.
+        """
         client = child.gateway.operations(urgent=self._urgent)
         if part is Part.LAST_NODE:
             seen = value_of(obs.last_node)

@@ -34,7 +34,10 @@ class ManagementWrites:
     machines: Resource
 
     async def perform(self, machine: MachineView, action: act.ManagementAction) -> None:
-        """Send the request of one action."""
+        """Send the request of one action on a ScheduledMachine or its Cluster API objects.
+
+        The response updates the cache. It is no error if the object of a patch or deletion is gone.
+        """
         match action:
             case act.AddFinalizer() | act.RemoveFinalizer():
                 kept = [name for name in machine.metadata.finalizers if name != FINALIZER]
@@ -56,12 +59,21 @@ class ManagementWrites:
                 await unless_gone(self._patch_ours(machine, action))
 
     async def _patch_own(self, machine: MachineView, **metadata: object) -> None:
+        """Patch the metadata of the ScheduledMachine itself, and cache the result. Ignore a deleted one."""
         meta = machine.metadata
         request = self.client.merge_patch(self.machines, meta.namespace, meta.name, {"metadata": metadata})
         if (body := await unless_gone(request)) is not None:
             self.watches.feed(MACHINES, body)
 
     async def _create(self, machine: MachineView, action: act.Create) -> None:
+        """Create a machine's Machine, bootstrap or infrastructure object, and cache it.
+
+        An existing object counts as success if it is this machine's and up to date, as after a lost response.
+
+        Raises:
+            Conflict: the existing object is ours, but is being deleted or comes from another spec.
+            StepFailed: the name is taken by a foreign object, or the server has created nothing.
+        """
         resource = await resource_for(self.client, action)
         namespace = machine.metadata.namespace
         stream = role_stream(machine, action.role)
@@ -98,6 +110,7 @@ class ManagementWrites:
             raise StepFailed(action, reasons.NAME_CONFLICT, message)
 
     async def _delete(self, machine: MachineView, action: act.Delete) -> None:
+        """Delete a machine's Machine, bootstrap or infrastructure object by uid, and update the cache."""
         target = action.target
         resource = await self._resource(action.target)
         namespace = machine.metadata.namespace
@@ -111,7 +124,11 @@ class ManagementWrites:
     async def _patch_ours(
         self, machine: MachineView, action: act.AnnotateMachine | act.LabelMachine | act.AdoptOwner
     ) -> None:
-        """Patch an object that belongs to the machine."""
+        """Patch the labels, annotations or owner references of one of the machine's Cluster API objects.
+
+        `AdoptOwner` adds the owner reference to the ScheduledMachine, or corrects its uid after a restore.
+        With `undo`, it removes that reference. The response updates the cache.
+        """
         namespace = machine.metadata.namespace
         target = action.target
         role = act.Role.MACHINE
@@ -151,6 +168,10 @@ class ManagementWrites:
         await self._patch_host(machine, action.target, patch, "unblocked the deletion of")
 
     async def _forget_host(self, machine: MachineView, action: act.ForgetHost) -> None:
+        """Remove the address from our RemoteMachine, so that its deletion does not reset the host.
+
+        Another object uses that host now. An annotation records its name, `action.user`.
+        """
         meta = {"resourceVersion": action.resource_version, "annotations": {HOST_IN_USE: action.user}}
         # A pool would fill the address in again, and a job needs none.
         patch = {"metadata": meta, "spec": dict.fromkeys(("address", "pool", "provisionJob"))}
@@ -159,30 +180,42 @@ class ManagementWrites:
     async def _patch_host(
         self, machine: MachineView, target: ObjectReference, patch: Object, did: str
     ) -> None:
+        """Patch the machine's infrastructure object, log the patch, and cache the result.
+
+        `did` begins the log line, as in "removed the address of".
+        """
         resource = await self._resource(target)
         body = await self.client.merge_patch(resource, machine.metadata.namespace, target.name, patch)
         _LOG.info("%s %s: %s", did, target.kind, patch, extra={"machine": machine.metadata.key})
         self._feed(role_stream(machine, act.Role.INFRASTRUCTURE), body)
 
     async def _resource(self, target: ObjectReference) -> Resource:
+        """Look up the API resource of a referenced object by discovery."""
         # References of Cluster API v1beta2 have a group without a version.
         group, _, version = target.api_version.partition("/")
         return await self.client.resolve(group, target.kind, version or None)
 
     async def _is_going(self, machine: MachineView) -> bool:
-        """Return whether the machine's deletion has begun by now. Read it live: the watch may be late."""
+        """Return whether the machine's deletion has begun since it was observed.
+
+        Read it live, because the watch may be late, and update the cache.
+        """
         meta = machine.metadata
         body = await self.client.get(self.machines, meta.namespace, meta.name)
         self._feed(MACHINES, body)
         return is_deleting(body) and not meta.deleting
 
     def _feed(self, stream: WatchSpec[Any] | None, body: Object) -> None:
+        """Put a response into the cache of its kind, if there is one, so that the next reconcile sees it."""
         if stream is not None:
             self.watches.feed(stream, body)
 
 
 def _adopted(body: Object, machine: MachineView, role: act.Role) -> list[dict[str, Any]]:
-    """Return the owner references of an object, with one for the machine."""
+    """Return the owner references of an object, with one for the machine.
+
+    If an owner has the machine's kind and name already, as after a restore, only its uid is corrected.
+    """
     ours = owner_reference(machine.metadata, controller=role is act.Role.MACHINE)
     owners = (body.get("metadata") or {}).get("ownerReferences") or []
     mine = [(owner.get("kind"), owner.get("name")) == (ours["kind"], ours["name"]) for owner in owners]

@@ -95,6 +95,7 @@ class CacheObserver:
         named = child.matching(*names_of(machine.metadata)) if isinstance(child, Child) else ()
 
         def claimed(seen: NodeView | None) -> bool:
+            """Return whether a CAPI Machine has this Node's provider id, so that the Node is no leftover."""
             return seen is not None and machines is not None and bool(machines.by_index(seen.provider_id))
 
         return Observation(
@@ -130,6 +131,10 @@ class CacheObserver:
         return self.children.lost(child_key(machine)) if isinstance(child, Child) else None
 
     def _cached(self, stream: WatchSpec[Known[T]] | None, namespace: str, name: str) -> Known[T]:
+        """Return an object's view from the cache of `stream`, a watch of the management cluster.
+
+        Return Absent if there is no stream, and Unknown if the cache cannot be relied on.
+        """
         if stream is None:
             return Absent()
         cache = self._reflector(stream)
@@ -138,7 +143,11 @@ class CacheObserver:
     def _host_users(
         self, machine: MachineView, ours: DependentView | None
     ) -> Known[tuple[DependentView, ...]]:
-        """Return the infrastructure objects in the machine's namespace that use the same host."""
+        """Return the infrastructure objects in the machine's namespace that use the same host.
+
+        `ours` is the machine's own infrastructure object, whose host may differ from the spec's. Objects
+        without our label count too, because the host may be in use outside 5-Spot.
+        """
         labelled = streams.dependent_stream(machine, Role.INFRASTRUCTURE)
         plain = streams.plain_stream(machine)
         if labelled is None or plain is None:
@@ -165,6 +174,10 @@ class CacheObserver:
         return reflector
 
     def _provider(self, machine: MachineView, memory: Memory) -> Known[ProviderView]:
+        """Return the cached view of the provider that the machine's schedule refers to.
+
+        Also update `memory.stale_since`: since when the provider's status has been about an older spec.
+        """
         stream = streams.provider_stream(machine)
         schedule = machine.intent.schedule
         if stream is None or schedule is None:
@@ -188,6 +201,10 @@ def _readable(child: Child | Unknown) -> Child | Unknown:
 def _nodes(
     machine: MachineView, capi: CapiMachineView | None, child: Child | Unknown, memory: Memory
 ) -> tuple[Known[NodeView], Known[NodeView]]:
+    """Return the machine's present Node and the one that it had last, from the child cluster's cache.
+
+    Both are Unknown if that cluster cannot be read.
+    """
     if isinstance(child, Unknown):
         return child, child
     return way_of(machine).find_nodes(machine, capi, child, memory.provider_id)
@@ -196,6 +213,11 @@ def _nodes(
 def _pods(
     machine: MachineView, child: Child | Unknown, node: NodeView | None, memory: Memory
 ) -> Known[tuple[PodView, ...]]:
+    """Return the cached pods of the machine's Node; Absent while they are not needed.
+
+    Also start the checks that the DaemonSets which they name exist. A pod whose DaemonSet does not exist is
+    returned as an ordinary pod, so that a drain does not spare it.
+    """
     if isinstance(child, Unknown):
         return child
     if (stream := _pods_stream(machine, node, memory)) is None:
@@ -211,7 +233,12 @@ def _pods(
 def _pods_stream(
     machine: MachineView, node: NodeView | None, memory: Memory
 ) -> WatchSpec[Known[PodView]] | None:
-    """Return the stream of the Node's pods; None while they do not matter."""
+    """Return the watch for the pods of the machine's Node; None while no decision needs them.
+
+    A closed Node gets a watch that is not urgent. A reclaim gets a `brief` one, which lists from the server's
+    cache and starts to watch later, because the Node may be gone in a moment. That ends when 5-Spot begins to
+    delete the pods itself (`memory.stops_work`).
+    """
     way = way_of(machine)
     if node is None or not (memory.stops_work or way.needs_pods(machine, node)):
         return None
@@ -223,6 +250,10 @@ def _pods_stream(
 def _agent_config(
     machine: MachineView, child: Child | Unknown, node: NodeView | None
 ) -> Known[AgentConfigView]:
+    """Return the cached ConfigMap of the Node's agent; Unknown if the ConfigMaps cannot be read.
+
+    Return Absent if there is no Node, the cluster is unreachable, or the machine needs no such ConfigMap.
+    """
     if (
         node is None
         or isinstance(child, Unknown)
@@ -235,6 +266,10 @@ def _agent_config(
 
 
 def _cache(child: Child, stream: WatchSpec[T], not_yet: str) -> Reflector[T] | Unknown:
+    """Return the cache of a watch in the child cluster; Unknown if it is not filled yet, or forbidden.
+
+    `not_yet` is the message if there is no error to report.
+    """
     reflector = child.watches.reflector(stream)
     denied = child.watches.denied(stream)
     if reflector is None or not reflector.synced.is_set() or denied is not None:

@@ -44,7 +44,11 @@ class KubePerformer:
     _urgent: bool = False
 
     async def perform(self, machine: MachineView, groups: tuple[act.Group, ...]) -> Outcome:
-        """Perform the groups in order until a required one fails, and the actions of each in parallel."""
+        """Perform the groups in order until a required one fails, and the actions of each in parallel.
+
+        If no action has failed, but another program keeps undoing the writes to the Node, report that as the
+        failure.
+        """
         outcome = Outcome()
         for group in groups:
             results = await asyncio.gather(
@@ -57,10 +61,15 @@ class KubePerformer:
         return outcome
 
     def _is_urgent(self, machine: MachineView) -> bool:
+        """Return whether a person waits for the host, as in a reclaim or with the kill switch."""
         return self._urgent or urgency_of(machine) is Urgency.NOW
 
     async def _one(self, machine: MachineView, action: act.Action, outcome: Outcome) -> None:
-        """Send one action to its cluster. Turn each failure except a Conflict into StepFailed."""
+        """Send one action to its cluster. Turn each failure except a Conflict into StepFailed.
+
+        For an urgent machine, wait only `URGENT_TIMEOUT` seconds for the child cluster; the write then goes
+        on in the background. Ended pods and blocked evictions are added to `outcome`.
+        """
         child = None
         try:
             if isinstance(action, act.ManagementAction):
@@ -91,7 +100,11 @@ class KubePerformer:
             raise StepFailed(action, reason or type(error).__name__, message, after) from error
 
     def _paced(self, machine: MachineView, action: act.Action, child: Child) -> Send | None:
-        """Return the function that sends an action to the child cluster; None if the action has to wait."""
+        """Return the function that sends an action to the child cluster; None if the action has to wait.
+
+        A write to a Node has to wait if another program keeps undoing it, so that the two do not fight at
+        full speed. A timer then requeues the machine when the write is due.
+        """
         send = ChildWrites(child, child.gateway.operations(urgent=self._urgent), self._metrics).perform
         if not isinstance(action, NodeWrite) or (node := value_of(child.named(action.node))) is None:
             return send
@@ -105,6 +118,7 @@ class KubePerformer:
             return None
 
         async def recorded(action: act.Action, outcome: Outcome) -> None:
+            """Send the write, and record it, so that it is noticed if another program undoes it."""
             await send(action, outcome)
             writes.wrote(changes, pacing.now(), urgent=urgent)
 

@@ -34,7 +34,11 @@ class RunningWrites:
     _writes: dict[tuple[ChildKey, Action], _Write] = attrs.field(init=False, factory=dict)
 
     async def perform(self, child: ChildKey, action: Action, send: Send) -> Outcome:
-        """Start a write unless it is in progress, and await it. Cancelling this call does not cancel it."""
+        """Start a write unless it is in progress, and await it. Cancelling this call does not cancel it.
+
+        A reconcile may stop waiting, and the next one joins the same write. Otherwise no write with a short
+        time-out would ever pass a slow webhook.
+        """
         if (write := self._writes.get((child, action))) is None:
             task = asyncio.create_task(_outcome_of(action, send), name=step_of(action)[1])
             write = self._writes[child, action] = _Write(task)
@@ -56,7 +60,7 @@ class RunningWrites:
         await cancel_and_wait(*(write.task for write in self._writes.values()))
 
     def _forget(self, child: ChildKey, action: Action) -> None:
-        """Forget a write, and log an error that no reconcile waits for."""
+        """Remove an ended write from those in progress. Log its error if no reconcile waits to report it."""
         write = self._writes.pop((child, action))
         error = None if write.task.cancelled() else write.task.exception()
         if error is not None and not write.waiters and not isinstance(error, Outdated):
@@ -65,6 +69,7 @@ class RunningWrites:
 
 
 async def _outcome_of(action: Action, send: Send) -> Outcome:
+    """Send one action, and return its own Outcome, which several waiting reconciles can share."""
     outcome = Outcome()
     await send(action, outcome)
     return outcome

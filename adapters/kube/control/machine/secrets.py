@@ -49,23 +49,29 @@ class Secrets:
     def __init__(
         self, gateway: Gateway, clock: Clock, *, on_news: Callable[[ChildKey], None], metrics: Metrics
     ) -> None:
+        """Prepare the watches of the Secrets with the kubeconfigs of child clusters.
+
+        `on_news` is called with each child cluster whose Secret was read, has changed, or cannot be read.
+        """
         self._keys: ReverseIndex[ChildKey, WatchSpec[Object]] = ReverseIndex()
 
         def news(stream: WatchSpec[Any], *_: object) -> None:
+            """Call `on_news` for each child cluster whose kubeconfig is in the Secret of this watch."""
             for key in self._keys.of(stream):
                 on_news(key)
 
         self._watches = Watches(gateway, clock, on_change=news, on_state=news, metrics=metrics)
 
     def want(self, key: ChildKey) -> None:
-        """Watch the Secret of a key until `release`."""
+        """Watch the Secret with a child cluster's kubeconfig until `release`."""
         self._want(key, [key.stream])
 
     def release(self, key: ChildKey) -> None:
-        """Stop the watch, unless another key has the same Secret."""
+        """Stop watching a child cluster's kubeconfig Secret, unless another key uses the same Secret."""
         self._want(key, [])
 
     def _want(self, key: ChildKey, streams: list[WatchSpec[Object]]) -> None:
+        """Set the Secret watches that a child cluster needs, and index them to route their events back."""
         self._keys.put(key, streams)
         self._watches.want(str(key), streams)
 

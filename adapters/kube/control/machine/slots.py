@@ -32,19 +32,30 @@ class Slots:
     def __init__(
         self, caps: Mapping[Stage, Caps], policy: Policy, clock: Clock, wake: Callable[[str], None]
     ) -> None:
+        """Set up the limits, `caps`, on machines that join or drain at the same time.
+
+        A slot is the permission to begin. `policy` says how long a machine may keep one. `wake` requeues a
+        machine when it gets a slot or has to wait.
+        """
         self._table = SlotTable(caps, policy)
         self._clock = clock
         self._wake = wake
         self._news = asyncio.Event()
 
     def ask(self, stage: Stage, machine: MachineView, *, failed: bool = False) -> Slot | None:
-        """Return whether a machine may begin. None: not decided yet; `wake` is called when it is."""
+        """Return whether the limit on simultaneous joins or drains (`stage`) lets a machine begin.
+
+        Return None if that is not decided yet; the machine is requeued when it is.
+        """
         slot = self._table.ask(stage, machine, failed=failed)
         self._notify()
         return slot
 
     def seen(self, machine: MachineView) -> None:
-        """Update the slots with the stage in a machine's status (`SlotTable.seen`)."""
+        """Count a machine against the limits on simultaneous joins and drains, as its status shows.
+
+        Called for each change of the machine; see `SlotTable.seen`.
+        """
         self._table.seen(machine, self._clock.monotonic(), self._clock.now())
         self._notify()
 
@@ -59,7 +70,11 @@ class Slots:
         self._notify()
 
     async def run(self) -> None:
-        """Grant slots until cancelled: when the table has changed, and when a slot expires."""
+        """Grant slots until cancelled: when the table has changed, and when a slot expires.
+
+        A slot lets a machine begin to join or drain. Wait a moment before each round, so that machines that
+        ask together are served by priority. Requeue each machine that gets an answer.
+        """
         while True:
             expiry = self._table.next_expiry()
             await event_or_time(self._news, self._clock, *(() if expiry is None else (expiry,)))
@@ -69,5 +84,6 @@ class Slots:
                 self._wake(key)
 
     def _notify(self) -> None:
+        """Wake `run` if the table has changed, so that it grants the free slots to waiting machines."""
         if self._table.changed:
             self._news.set()

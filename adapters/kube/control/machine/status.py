@@ -97,6 +97,10 @@ class KubeStatusWriter:
         return True
 
     def _report(self, view: MachineView, decision: Decision, events: Iterable[Event]) -> None:
+        """Report a written status as metrics and Events, and log a change of phase.
+
+        `view` still has the status from before the write.
+        """
         meta = view.metadata
         self._metrics.status_written(view, tally(view.status, decision.status, decision.events))
         for event in events:

@@ -70,6 +70,13 @@ class WatchRouter:
         memory: dict[str, Memory],
         allow_local_child: bool,
     ) -> None:
+        """Set up the watches, and the indexes that map a changed object to the machines it affects.
+
+        Those machines are enqueued in `loop`. `views` and `memory` are the controller's own dicts by machine
+        key: the router updates the views, and drops the memory of a deleted machine. `slots` limits
+        simultaneous joins and drains, and sees each new status. `allow_local_child` permits child clusters on
+        local addresses.
+        """
         self._metrics = metrics
         self._loop = loop
         self._slots = slots
@@ -98,12 +105,19 @@ class WatchRouter:
         )
 
     def reread(self, namespace: str, name: str) -> None:
-        """Take a machine from the cache again, as if it had changed."""
+        """Take a machine from the cache again, as if it had changed.
+
+        The status writer calls this after the server has dropped status fields, so that the view gets them
+        back from memory.
+        """
         if (machines := self.watches.reflector(MACHINES)) is not None:
             self._machine_changed(f"{namespace}/{name}", machines.get(namespace, name))
 
     def urgency(self, key: str, *, changed: bool = True) -> Urgency:
-        """Return how urgent a machine is."""
+        """Return a machine's priority in the work queue, from the caches. Reclaims and kill switches lead.
+
+        `changed` is False if no change is known, as after a start.
+        """
         if (view := self._views.get(key)) is None:
             return Urgency.ROUTINE
         node = self.node_of(view)
@@ -118,6 +132,7 @@ class WatchRouter:
         )
 
     def _provider(self, view: MachineView) -> ProviderView | None:
+        """Return the cached provider that the machine's schedule refers to; None if it is not known."""
         stream = provider_stream(view)
         schedule = view.intent.schedule
         if stream is None or schedule is None or (providers := self.watches.reflector(stream)) is None:
@@ -137,6 +152,10 @@ class WatchRouter:
         return value_of(way.find_nodes(view, capi, child, "")[0])
 
     def _needs_access(self, key: str) -> bool:
+        """Return whether a machine still has a host to give back, or a Node to clean up.
+
+        If so, the connection to its child cluster is kept even after the kubeconfig is lost.
+        """
         if (view := self._views.get(key)) is None:
             # It cannot be decoded for now, and may be lent.
             return True
@@ -155,6 +174,10 @@ class WatchRouter:
         return machines is not None and machines.get(meta.namespace, meta.name) is not None
 
     def _installed_host(self, view: MachineView) -> str:
+        """Return the host in the machine's cached infrastructure object; empty without one.
+
+        After an edit, it may differ from the host in the spec.
+        """
         stream = dependent_stream(view, Role.INFRASTRUCTURE)
         meta = view.metadata
         hosts = self.watches.reflector(stream) if stream is not None else None
@@ -227,7 +250,10 @@ class WatchRouter:
         self._loop.enqueue([key], self.urgency(key, changed=changed))
 
     def _index(self, key: str, view: MachineView) -> None:
-        """Update the reverse indexes, and watch what this machine needs."""
+        """Index a machine by its provider, Cluster, Node and host, so that their changes requeue it.
+
+        Also start the watches and the child cluster connection that it needs.
+        """
         stream = provider_stream(view)
         schedule = view.intent.schedule
         namespace = view.metadata.namespace
@@ -250,6 +276,7 @@ class WatchRouter:
         self._by_node.put(key, [(child, token) for token in tokens])
 
     def _forget(self, key: str) -> None:
+        """Drop all state of a deleted ScheduledMachine, and release its slots, host, watches and cluster."""
         self._views.pop(key, None)
         self._memory.pop(key, None)
         self.rewrites.pop(key, None)

@@ -86,6 +86,12 @@ class ProviderController:
         metrics: Metrics | None = None,
         resync: float | None = RESYNC,
     ) -> None:
+        """Wire up the queue, watches and metrics for the provider kind `of`. Nothing runs before `run`.
+
+        A clock that shows a time before `clock_trusted_from` is taken to be wrong. `run_query` sends a query
+        to Prometheus; it is None without a server. `workers` statuses are written in parallel. `resync` is
+        the seconds between reconciles of all objects; None for no resync.
+        """
         kind = of.kind
         self._gateway = gateway
         self._metrics = metrics or Metrics()
@@ -162,12 +168,14 @@ class ProviderController:
         return self._watches.checks(required=[self._stream])
 
     def _active(self) -> Iterable[Sample]:
+        """Return the samples of the gauge that says whether each provider's published answer is active."""
         return [
             Sample((known.metadata.namespace, known.metadata.name), known.status.active is True)
             for known in self._known.values()
         ]
 
     def _ends(self) -> Iterable[Sample]:
+        """Return the samples of the gauge that says when each provider's calendar runs out."""
         return [
             Sample((self._kind.name, known.metadata.namespace, known.metadata.name), known.end.timestamp)
             for known in self._known.values()
@@ -196,6 +204,11 @@ class ProviderController:
         return known.logic if known is not None and not isinstance(known.logic, InvalidSpec) else None
 
     def _changed(self, _stream: WatchSpec[_Known], of: Key, old: _Known | None, new: _Known | None) -> None:
+        """Handle a watch event for the provider `of` (namespace, name); `new` is None if it was deleted.
+
+        Update its member watches and its Prometheus query, then enqueue it or drop its state. If its spec has
+        changed, also requeue the composite providers that contain it.
+        """
         key = "/".join(of)
         references = new.references if new is not None else ()
         self._members.want(key, of[0], references)
@@ -238,6 +251,10 @@ class ProviderController:
         )
 
     def _logic(self, body: Object) -> Logic | InvalidSpec:
+        """Parse a provider's spec into the logic that computes its answer.
+
+        Return the error instead of raising it, so that the provider's status can report it.
+        """
         spec = body.get("spec")
         try:
             return self._logic_of(spec if isinstance(spec, dict) else {})
@@ -248,7 +265,12 @@ class ProviderController:
             return InvalidSpec("spec", type(error).__name__, f"it cannot be read: {error}")
 
     async def _publish(self, resource: Resource, key: str) -> Result:
-        """Reconcile one provider: write its status if that has changed, and return when to run again."""
+        """Reconcile one provider: write its status if that has changed, and return when to run again.
+
+        A composite provider first waits until its members are listed. A write waits while another program
+        keeps replacing the status. If the response to a write is lost, its Events follow when the cache shows
+        that it was applied.
+        """
         known = self._known[key]
         if self._members.pending(key):
             # The first answer requeues this object, but a failure to get it does not. So check again later.

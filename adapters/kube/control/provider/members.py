@@ -38,13 +38,17 @@ class _Member(ProviderView):
 
 @functools.lru_cache(maxsize=256)
 def _members_stream(api_version: str, kind: str) -> WatchSpec[Known[ProviderView]]:
-    """Return the stream of a provider kind. For our own kinds, the cache also has the logic of each spec."""
+    """Return the watch for a provider kind whose objects are members of composite providers.
+
+    For our own kinds, the cache also keeps each parsed spec, from which a composite forecasts its answer.
+    """
     stream = providers_stream(api_version, kind)
     known = BY_KIND.get(kind)
     if known is None or known.kind.api_version != api_version:
         return stream
 
     def read(item: Object, before: Known[ProviderView] | None) -> Known[ProviderView]:
+        """Return a provider's view with its parsed spec. Parse again only for a new uid or generation."""
         found = stream.read(item, None)
         old = value_of(before)
         if not isinstance(found, Present):
@@ -59,6 +63,7 @@ def _members_stream(api_version: str, kind: str) -> WatchSpec[Known[ProviderView
 
 
 def _logic(known: ProviderKind, item: Object) -> Logic | None:
+    """Parse the spec of a provider of the kind `known`; None if the spec is invalid."""
     with contextlib.suppress(InvalidSpec):
         return known.read(item.get("spec") or {})
     return None
@@ -82,6 +87,7 @@ class MemberWatches:
     _metrics: Metrics
 
     def __attrs_post_init__(self) -> None:
+        """Set up the watches of members, and the index from each member to the composites that use it."""
         self._shared: dict[str, Shared] = {}
         self._users: ReverseIndex[str, _Place] = ReverseIndex()
         self._stale: dict[_Place, datetime] = {}
@@ -94,7 +100,10 @@ class MemberWatches:
         )
 
     def want(self, key: str, namespace: str, references: Iterable[ScheduleReference]) -> None:
-        """Set the members of a provider; none if it was deleted."""
+        """Set the providers that the composite provider `key` combines, and watch their kinds.
+
+        `references` is empty if the provider was deleted or is no composite.
+        """
         places = [
             (_members_stream(reference.api_version, reference.kind), namespace, reference.name)
             for reference in references
@@ -104,11 +113,19 @@ class MemberWatches:
         self._watches.want(key, [stream for stream, _, _ in places])
 
     def spec_changed(self, namespace: str, name: str) -> None:
-        """Requeue the composites above one with a changed spec. Their forecast or nesting may differ."""
+        """Requeue the composite providers that contain this one, at any level, after its spec has changed.
+
+        Their forecast or nesting may differ now, so the namespace's cached results are dropped, too.
+        """
         self._shared.pop(namespace, None)
         self._on_news(self._above((self._own, namespace, name), DEPTH))
 
     def _changed(self, stream: WatchSpec[Any], of: tuple[str, str], _old: object, _new: object) -> None:
+        """Requeue the composite providers that contain the changed provider `of` (namespace, name).
+
+        A provider of another kind can change the forecast at every level of nesting, so the namespace's
+        cached forecasts are dropped. For a composite, `spec_changed` does that.
+        """
         if stream == self._own:
             # Only its direct users read the status of a composite.
             self._on_news(self._above((stream, *of), 1))
@@ -117,11 +134,16 @@ class MemberWatches:
             self._on_news(self._above((stream, *of), DEPTH))
 
     def _state_changed(self, _stream: WatchSpec[Any], users: Iterable[str]) -> None:
+        """Drop all cached forecasts and requeue the composites in `users`: a watch has synced or failed."""
         self._shared.clear()
         self._on_news(users)
 
     def _above(self, place: _Place, levels: int) -> list[str]:
-        """Return the keys of the composites that contain a provider, the lowest level first."""
+        """Return the keys of the composites that contain a provider, the lowest level first.
+
+        `place` is the provider's stream, namespace and name. A composite may be a member of another one;
+        `levels` says how far to follow that.
+        """
         above: dict[str, None] = {}
         due = [place]
         for _ in range(levels):
@@ -135,7 +157,10 @@ class MemberWatches:
         return self._watches.pending_for(key)
 
     def of(self, namespace: str) -> Members:
-        """Return the providers of a namespace, as its composites see them."""
+        """Return the lookups with which a composite provider reads its members in this namespace.
+
+        They give each member's status and parsed spec, and share one cache of forecasts.
+        """
         return Members(
             functools.partial(self.seen, namespace),
             functools.partial(self.logic, namespace),
@@ -147,7 +172,11 @@ class MemberWatches:
         await self._watches.close()
 
     def seen(self, namespace: str, reference: ScheduleReference) -> Known[ProviderView]:
-        """Return what a member publishes, and since when that has been stale."""
+        """Return the cached status of a provider that a composite combines.
+
+        Also remember since when that status has been about an older spec, which the provider does not
+        publish.
+        """
         place = (_members_stream(reference.api_version, reference.kind), namespace, reference.name)
         provider, since = seen_provider(self._watches, *place, self._stale.get(place), self._clock.now())
         if since is None:
@@ -157,7 +186,10 @@ class MemberWatches:
         return provider
 
     def logic(self, namespace: str, reference: ScheduleReference) -> Logic | None:
-        """Return the logic of a member's spec."""
+        """Return the parsed spec of a provider that a composite combines, for the composite's forecast.
+
+        Return None if the provider is missing, is invalid, or is of a third party's kind.
+        """
         stream = _members_stream(reference.api_version, reference.kind)
         if stream == self._own:
             return self._logic_of(namespace, reference)

@@ -56,7 +56,10 @@ class QueryPoller:
         self._started.set()
 
     def want(self, key: str, query: Query | None) -> None:
-        """Set the query of a provider; None stops it. Another query starts without a history."""
+        """Start repeating the Prometheus query of the provider `key`; None stops it.
+
+        An unchanged query goes on. A changed one starts again without its earlier results.
+        """
         before = self._polls.get(key)
         if before is not None:
             if before.query == query:
@@ -77,6 +80,10 @@ class QueryPoller:
         await cancel_and_wait(*(poll.task for poll in self._polls.values()))
 
     async def _repeat(self, key: str) -> None:
+        """Run the Prometheus query of the provider `key` again and again, from `start` until cancelled.
+
+        Add each result to its history, and requeue the provider. Log a failure only if it is new.
+        """
         await self._started.wait()
         poll = self._polls[key]
         while True:

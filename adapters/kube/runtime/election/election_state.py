@@ -109,6 +109,7 @@ class Electing:
     """
 
     def __init__(self, identity: str, timing: Timing) -> None:
+        """Start as a candidate that has not seen the Lease yet. `identity` must be unique to this process."""
         self.identity = identity
         self.timing = timing
         self.record: Record | None = None
@@ -131,7 +132,9 @@ class Electing:
         return now < self.leads_until
 
     def step(self, now: float, at: datetime) -> Step:
-        """Return the next step. The caller has to send a Write, and report its result, before the next call.
+        """Return what this candidate has to do next: read the Lease, write it, or wait.
+
+        The caller has to send a Write, and report its result, before the next call.
 
         Args:
             now: the monotonic clock.
@@ -180,7 +183,11 @@ class Electing:
             self._free_at = now + self._takeover_delay(record)
 
     def written(self, write: Write, record: Record, now: float) -> None:
-        """Report a successful write; `record` is the Lease in the response."""
+        """Report a successful write of the Lease; `record` is the Lease in the response.
+
+        This candidate then leads for `renew_deadline`, counted from when the write was sent. It does not if
+        another candidate has changed the Lease meanwhile.
+        """
         overtaken = self._overtaken
         self.answered(record, now)
         if overtaken:
@@ -237,5 +244,6 @@ class Electing:
         self._free_at = now + self._takeover_delay(before) if held else _NEVER
 
     def _takeover_delay(self, record: Record) -> float:
+        """Return the seconds for which another holder's Lease must stay unchanged before a take-over."""
         # The holder may have another lease_duration than this process; the longer one counts.
         return max(float(record.duration), self.timing.lease_duration)

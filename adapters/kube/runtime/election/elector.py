@@ -60,6 +60,11 @@ class Elector:
         name: str,
         timing: Timing,
     ) -> None:
+        """Prepare a candidate for the Lease `namespace/name`, and a watch of it. Nothing runs before `run`.
+
+        `identity` is the holder's name in the Lease, and must be unique to this process. `gateway` must not
+        wait for other requests. `clock` should advance during a suspend, because others take over meanwhile.
+        """
         self._gateway = gateway
         self._clock = clock
         self._namespace = namespace
@@ -151,12 +156,17 @@ class Elector:
                         return
 
     def _changed(self, _key: Key, old: Object | None, new: Object | None) -> None:
+        """Pass a watch event of the Lease to the election, and wake `run`.
+
+        If the resourceVersion went back, as after a restore of etcd, the next step reads the Lease again.
+        """
         self._seen(read_lease(new) if new is not None else None)
         if old is not None and new is not None and older(version_of(new), version_of(old)):
             self._electing.doubted()
         self._news.set()
 
     def _seen(self, record: Record | None) -> None:
+        """Pass the Lease as just seen to the election (None: it does not exist), and log a new leader."""
         self._electing.seen(record, self._clock.monotonic())
         self._report()
 
@@ -172,6 +182,7 @@ class Elector:
         return self._clock.monotonic()
 
     async def _read(self) -> None:
+        """Read the Lease, and pass the result to the election. Log a failure; the election retries later."""
         try:
             async with asyncio.timeout(self._request_timeout()):
                 body = await self._gateway.get(LEASES, self._namespace, self._name)
@@ -186,6 +197,12 @@ class Elector:
             self._report()
 
     async def _write(self, write: Write) -> None:
+        """Acquire or renew the Lease with one write, and pass the result to the election.
+
+        Remember the previous leader's last renewal, which `wait_to_lead` returns. After a conflict or an
+        unknown outcome, the next step is a read. Raise LeaseNamespaceMissing if the Lease cannot be created
+        because its namespace does not exist.
+        """
         before = self._electing.record
         # A claim of ours may have arrived although its response was lost.
         if before is not None and not (self._has_claimed and before.holder == self._electing.identity):
@@ -216,6 +233,7 @@ class Elector:
             self._report()
 
     async def _put(self, write: Write) -> Object:
+        """Replace the Lease at the record's resourceVersion; create it if the record has none."""
         body = lease_body(write.record, self._namespace, self._name)
         if write.record.version:
             return await self._gateway.update(LEASES, self._namespace, body)
@@ -242,6 +260,7 @@ class Elector:
         self._leader = holder
 
     def _failed(self, error: ApiError | TimeoutError) -> None:
+        """Log a failed request for the Lease, and keep its text to explain a later loss of leadership."""
         said = str(error) or "the API server did not respond in time"
         # A person has to fix missing permissions, so warn about them. A standby retries every few seconds, so
         # log a repeated error only at DEBUG.

@@ -33,6 +33,11 @@ class OtherInstallations:
     def __init__(
         self, gateway: Operations, clock: Clock, *, namespace: str, name: str, timing: Timing
     ) -> None:
+        """Prepare to detect a second installation of 5-Spot, by a Lease `name` outside our `namespace`.
+
+        `timing` is that of our own Lease. It determines how often to look, and when an unchanged Lease counts
+        as abandoned.
+        """
         self._gateway = gateway
         self._clock = clock
         self._namespace = namespace
@@ -44,7 +49,10 @@ class OtherInstallations:
         self._told = ""
 
     async def stand_by(self) -> None:
-        """Return when no other installation leads."""
+        """Wait until no other installation of 5-Spot leads, and warn about one that does.
+
+        Each has its Lease in its own namespace, but two leaders would rewrite each other's statuses.
+        """
         while True:
             try:
                 leader = await self._leader()

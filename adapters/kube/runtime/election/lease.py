@@ -73,4 +73,5 @@ def micro_time(at: datetime) -> str:
 
 
 def _whole(value: object) -> int:
+    """Return the value if it is a positive integer, else 0: an invalid Lease field counts as unset."""
     return value if isinstance(value, int) and not isinstance(value, bool) and value > 0 else 0
