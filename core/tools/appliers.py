@@ -53,12 +53,16 @@ class FieldChange(NamedTuple):
 
 
 def annotation_change(key: str, value: str | None, manager: str) -> FieldChange:
-    """Return the change that sets or removes an annotation."""
+    """Return the change that sets an annotation as the field manager `manager`. None removes it."""
     return FieldChange(("metadata", "annotations", key), value, manager)
 
 
 def undone_by(machine: Mapping[str, Any], change: FieldChange) -> dict[str, object]:
-    """Return each tool whose last manifest had another value for the field, with that value."""
+    """Return the tools, such as Flux or Helm, whose next apply would undo a command's change to a machine.
+
+    These are the tools whose last manifest had another value for the field. The result maps each tool to that
+    value. `machine` is the stored object, with its `managedFields`.
+    """
     values = {manager: it["value"] for manager, it in _applied(machine, change).items()}
     if (value := value_at(last_applied(machine), *change.path)) is not None:
         by_argo = any(entry.get("manager") == _ARGO_CD for entry in edits(part(machine, "metadata")))
@@ -115,7 +119,10 @@ def evidence_annotation(machine: Mapping[str, Any], change: FieldChange) -> dict
 
 
 def applied_by_flux(machine: Mapping[str, Any]) -> bool:
-    """Whether a Kustomization of Flux has applied the machine."""
+    """Whether a Kustomization of Flux has applied the machine.
+
+    Flux then removes the fields that kubectl's own field managers have set, so a patch by hand does not last.
+    """
     return _FLUX in _appliers(machine)
 
 
@@ -167,13 +174,21 @@ def _appliers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
 
 
 def _writers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
-    """Return the entries of `_appliers`, and that of Flux's helm-controller even if it writes by Update."""
+    """Return the `managedFields` entries of the tools that may undo a change, by field manager.
+
+    These use server-side apply. Flux's helm-controller counts even if it writes by Update, because it
+    corrects drift.
+    """
     entries = {text_of(it, "manager"): it for it in edits(part(machine, "metadata"))}
     return {name: it for name, it in entries.items() if name == _HELM_RELEASE} | _appliers(machine)
 
 
 def _applied(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapping[str, Any]]:
-    """Return `value` and `time` for each manager whose last write had the field."""
+    """Return `value` and `time` for each field manager whose last write had the field of the change.
+
+    These are the field's present owners, and those from which an earlier command of ours has taken it. Their
+    next apply would restore that value.
+    """
     return _recorded(machine, change) | {
         manager: {"value": value_at(machine, *change.path), "time": entry.get("time")}
         for manager, entry in _writers(machine).items()
@@ -182,7 +197,11 @@ def _applied(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mappi
 
 
 def _recorded(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapping[str, Any]]:
-    """Return the recorded values of the field, for the field managers that have not applied since then."""
+    """Return the values that earlier commands have replaced in the field, by field manager.
+
+    Our patch takes the field from its managers, so we record their values in an annotation. A record is
+    dropped once its manager has applied again: that manifest may have changed.
+    """
     records = part(_records(machine), change.field)
     return {
         manager: record
@@ -192,7 +211,10 @@ def _recorded(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapp
 
 
 def _records(machine: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Return the JSON of the annotation `REPLACED_VALUES`; empty if it is missing or malformed."""
+    """Return the applied values that our commands have replaced, by field and then by field manager.
+
+    They are JSON in an annotation of the machine. The result is empty if that is missing or malformed.
+    """
     try:
         found = json.loads(value_at(machine, "metadata", "annotations", REPLACED_VALUES))
     except (TypeError, ValueError, RecursionError):
@@ -201,6 +223,7 @@ def _records(machine: Mapping[str, Any]) -> Mapping[str, Any]:
 
 
 def _is_skipped_by_flux(machine: Mapping[str, Any]) -> bool:
+    """Whether a label or annotation tells Flux to skip the machine, so that Flux undoes no change."""
     return any(
         text_of(part(part(machine, "metadata"), place), f"kustomize.toolkit.fluxcd.io/{key}").lower() == value
         for place in ("labels", "annotations")

@@ -116,14 +116,18 @@ class Explanation:
 
     @property
     def until(self) -> datetime | None:
-        """The earliest time at which the target changes by itself; None if a person or provider must act."""
+        """The earliest time at which the target changes by itself; None if a person or provider must act.
+
+        The target is whether the machine should be lent. The result is never before `kept_until`, up to which
+        the owner keeps the host.
+        """
         return not_before(self.kept_until, self.decides_until)
 
     @property
     def decides_until(self) -> datetime | None:
-        """When the step that decides now stops deciding, or changes its result; None if that is unknown.
+        """When the rule that sets the target now, such as an override, ends or changes; None if unknown.
 
-        Unlike `until`, this ignores `kept_until`.
+        Unlike `until`, this ignores the time until which the owner keeps the host.
         """
         match self.target.decider:
             case Decider.PROVIDER:
@@ -311,6 +315,10 @@ def answers(fleet: Fleet, at: datetime) -> tuple[Answer, ...]:
 
 
 def _answer(world: World, key: ProviderKey, at: datetime) -> Answer:
+    """Return what the provider `key` of a simulation says at `at`, since when, and for how many machines.
+
+    If the simulation cannot compute this kind of provider, the answer comes from its stored status.
+    """
     answering = world.providers[key]
     provider = answering.provider
     verdict = answering.verdict
@@ -352,9 +360,12 @@ def _world(fleet: Fleet, at: datetime, *, stored: bool) -> World:
 
 
 def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation:
-    """Explain the machine `key` of a simulation, with its provider's time zone and the start of its answer.
+    """Explain the machine `key` of a simulation, and add what one observation cannot show.
 
-    `killer` names another machine of the same host whose kill switch is on; else it is empty.
+    That is the provider's time zone, the start of its answer, and the window that ends a hold. The simulated
+    Node gets an agent's heartbeat first. With `stored`, or if the controller may not touch the Node, the
+    stored message replaces the computed one. `killer` names another machine of the same host whose kill
+    switch is on; else it is empty.
     """
     place = world.places[key]
     rejoins_at = _advance_hold(world, key, stored=stored)
@@ -379,8 +390,9 @@ def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation
 def _without_node(found: Explanation) -> Explanation:
     """Correct the texts of an explanation that depend on whether the owner is away.
 
-    The Node is not read, so its agent is simulated. Only the stored status shows what the real agent has
-    reported.
+    `explain` does not read the Node, so its agent is simulated. If the stored status waits for the owner, its
+    message is used: only that shows what the real agent has reported. A wanted machine with `awayFor` that is
+    not lent yet gets the caveat "if the owner is away".
     """
     said = condition(found.stored.conditions, reasons.SCHEDULED)
     if (
@@ -403,6 +415,8 @@ def _advance_hold(world: World, key: str, *, stored: bool) -> datetime | None:
     """For `rejoin: NextWindow`, return when the window opens that ends the machine's hold; else None.
 
     If that window has opened already by the computed answers, release the hold in `world`, and return None.
+    The stored status may be older than the instant that is explained, and a controller would have released
+    the hold by then. With `stored`, only later windows count. `key` is the machine's `namespace/name`.
     """
     place = world.places[key]
     machine = place.fake.machine

@@ -42,6 +42,7 @@ _NAMED: Final = 10
 
 
 def _no_line(_field: str) -> int:
+    """Return 0, which means an unknown line: the default for a document that came from no file."""
     return 0
 
 
@@ -60,9 +61,10 @@ class Origin:
         )
 
     def document(self, value: object, place: str) -> "Document | Problem":
-        """Return a value that `unlisted` has yielded as a Document, or a Problem if it is no mapping.
+        """Return a decoded value of this file as a Document, or a Problem if it is no mapping.
 
-        `place` is the value's path in its List, such as `items[0]`; it is used to find lines.
+        `place` is the value's path in a Kubernetes List, such as `items[0]`, or empty for a whole document.
+        With it, errors in the item's fields get the right line.
         """
         if not isinstance(value, Mapping):
             remedy = "an object is a mapping with apiVersion, kind and metadata"
@@ -73,6 +75,7 @@ class Origin:
 
 
 def _line_below(line_of: Callable[[str], int], place: str, field: str) -> int:
+    """Return the line in the file of a field of the List item at `place`, such as `items[0]`."""
     return line_of(f"{place}.{field}".strip("."))
 
 
@@ -176,6 +179,11 @@ class Machine:
 
     @cluster.default
     def _reported_cluster(self) -> ClusterView | None:
+        """Infer from the machine's status whether its Cluster is paused or being deleted; None if neither.
+
+        This is the default of `cluster`, for a fleet whose Clusters were not read. A plain Node has no
+        Cluster.
+        """
         if self.view.intent.node_name:
             return None
         if self.view.status.decided_by == Decider.CLUSTER_DELETING.value:
@@ -188,12 +196,15 @@ class Machine:
         return ready is not None and ready.reason == reasons.PAUSED and not self._has_annotation()
 
     def _has_annotation(self) -> bool:
+        """Whether the ScheduledMachine itself has Cluster API's pause annotation."""
         return PAUSED in self.view.metadata.annotations
 
     def with_pauses(self, pauses: Pauses) -> "Machine":
-        """Return the machine with the state of its Cluster and its Machine, as `pauses` has them.
+        """Return the machine, updated with whether its Cluster or its Machine of Cluster API is paused.
 
-        For a Cluster or Machine that was not read, the machine's status is used.
+        A paused machine neither joins nor leaves, so forecasts must know. `pauses` has the Clusters and
+        Machines that were read; for others, the machine's status is used. A paused Machine has the effect of
+        a paused Cluster, so it also marks `cluster` as paused.
         """
         require("pauses", pauses, Pauses, "a Pauses")
         namespace = self.view.metadata.namespace
@@ -373,6 +384,7 @@ class _Reader:
     pauses: Pauses = attrs.field(factory=Pauses)
 
     def read(self, document: Document) -> None:
+        """Validate a document, or each item of a List, and add it to the fleet or to its problems."""
         for value, place in unlisted(document.body):
             if isinstance(found := document.origin.document(value, place), Problem):
                 self.problems.append(found)
@@ -380,6 +392,11 @@ class _Reader:
                 self._add(found)
 
     def _add(self, document: Document) -> None:
+        """Validate one object as admission would, and collect it as a machine, a provider or a problem.
+
+        An object of another API group is only counted as skipped. If it is a Cluster or a Machine of Cluster
+        API, its pause state is recorded, too.
+        """
         body = document.body
         kind = body.get("kind")
         api_version = body.get("apiVersion")
@@ -407,6 +424,11 @@ class _Reader:
             self._accept(document, kind, api_version)
 
     def _accept(self, document: Document, kind: str, api_version: str) -> None:
+        """Add a document that has passed validation to the machines or the providers.
+
+        It becomes a problem instead if an earlier document defines the same object, or the machine cannot be
+        decoded.
+        """
         body = document.body
         origin = document.origin
         meta = document.body["metadata"]
@@ -443,6 +465,7 @@ class _Reader:
         )
 
     def _refuse(self, document: Document, *errors: InvalidSpec) -> None:
+        """Record each error as a problem of the document, with its file and line."""
         self.problems += (document.origin.problem(object_label(document.body), error) for error in errors)
 
 

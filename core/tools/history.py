@@ -48,7 +48,10 @@ class MachineHistory:
 
     @property
     def last_window(self) -> Period | None:
-        """The newest window that is no gap; None without one."""
+        """The newest window in which the host was offered; None without one.
+
+        Entries with `unwatched` time are skipped: they are gaps in the record.
+        """
         return next((each for each in reversed(self.windows) if not each.unwatched), None)
 
     def month(self, at: datetime) -> Period | None:
@@ -90,7 +93,11 @@ def last_write(fleet: Fleet) -> datetime | None:
 
 
 def history_of(machine: MachineView, at: datetime | None, outage: Unseen | None = None) -> MachineHistory:
-    """Return the history of one machine. It includes the time since the last write of the status."""
+    """Return the history of one machine. It includes the time since the last write of the status.
+
+    The history is empty without a valid record, or without `at`, the instant up to which it is counted.
+    `outage` says since when no controller has led; that time counts as unknown.
+    """
     meta = machine.metadata
     record = machine.status.record
     if record is None or at is None or not is_sound(record):
@@ -109,7 +116,10 @@ def history_of(machine: MachineView, at: datetime | None, outage: Unseen | None 
 
 
 def flat(period: Period) -> dict[str, Cell]:
-    """Return the instants of a period, the hours of each use, and the reasons of its faults."""
+    """Return a period as a row for export: its start and end, the hours of each use, and its faults.
+
+    A use is what the time went to, such as `lent`, `owner` or `fault`.
+    """
     hours = {f"{use}_hours": round(getattr(period, use) / 3600, 4) for use in USES}
     return {"start": period.start, "end": period.end, **hours, "faults": " ".join(fault_reasons(period))}
 
@@ -125,7 +135,7 @@ def fault_reasons(period: Period) -> list[str]:
 
 
 def is_lost(period: Period) -> bool:
-    """Whether faults have taken at least half of the offered time."""
+    """Whether a window counts as lost: faults took at least half of the time that the host was offered."""
     return period.fault > 0 and 2 * period.fault >= period.offered
 
 
@@ -142,6 +152,7 @@ def worst_first(found: Iterable[MachineHistory]) -> list[MachineHistory]:
     """
 
     def badness(history: MachineHistory) -> tuple[int, int, int]:
+        """Return the sort key: lost windows in a row, the last window's fault time, then all fault time."""
         last = history.last_window
         return lost_in_a_row(history), last.fault if last else 0, sum(each.fault for each in history.windows)
 

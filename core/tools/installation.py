@@ -38,6 +38,7 @@ def configured(manifest: dict[str, Any], image: str, allowed: AllowedGroups) -> 
 
 
 def _group_flags(allowed: AllowedGroups) -> list[str]:
+    """Return the controller's flags for the allowed API groups; none for a list that has its default."""
     options = (
         ("--bootstrap-group", allowed.bootstrap, DEFAULT_GROUPS.bootstrap),
         ("--infrastructure-group", allowed.infrastructure, DEFAULT_GROUPS.infrastructure),

@@ -24,7 +24,8 @@ def override_change(override: Override | None) -> FieldChange:
 def lasting_way_out(machine: Mapping[str, Any], name: str) -> str:
     """Return a sentence that advises a command which keeps the host out, and which no apply will undo.
 
-    It prefers `5spot override` to `5spot kill-switch`. It is empty if the machine's manifests undo both.
+    It prefers `5spot override` to `5spot kill-switch`. It is empty if the machine's manifests undo both. Use
+    it when a manifest will undo the user's own command, to name another way until that is edited.
     """
     ways = {
         f"`5spot override {name} off` keeps the host out": override_change(Override(active=False)),

@@ -40,6 +40,7 @@ def parse_selector(text: str) -> list[Requirement]:
 
 
 def _requirement(text: str) -> Requirement:
+    """Parse one part of a label selector, such as `floor=2`, `!spare` or `row in (a, b)`."""
     if match := _SET.fullmatch(text):
         return Requirement(match[1], [value.strip() for value in match[3].split(",")], match[2] == "notin")
     if match := _EQUAL.fullmatch(text):

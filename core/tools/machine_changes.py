@@ -68,7 +68,10 @@ def current_override(machine: MachineView, now: datetime) -> Override | None:
 
 
 def shortens_off(old: Override, new: Override | None) -> bool:
-    """Whether both overrides are `off`, and the new one ends before the old one."""
+    """Whether both overrides are `off`, and the new one ends before the old one.
+
+    A command for many machines keeps the old override then, so that it lends no host earlier by accident.
+    """
     if new is None or new.until is None or old.active or new.active:
         return False
     return old.applies(new.until)
@@ -97,7 +100,9 @@ def has_pods_while_closed(machine: MachineView) -> bool:
 def node_for_request(machine: MachineView) -> tuple[str, str]:
     """Return name and uid of the Node on which to write a reclaim request.
 
-    Raise FivespotError if the request would have no effect.
+    Raise FivespotError if the request would have no effect. `5spot reclaim request` uses the Node to take the
+    host back for its owner. The error says why it cannot: for example, the machine is not lent, or is
+    reclaimed already.
     """
     meta = machine.metadata
     node = machine.intent.node_name
@@ -185,7 +190,9 @@ def propagation(machine: Mapping[str, Any]) -> Literal["Background", "Orphan"]:
 def kinds_that_stay(machine: Mapping[str, Any]) -> list[tuple[str, str]]:
     """Return group and kind of each object that stays after `uninstall` has deleted the machine.
 
-    These objects have the machine's name.
+    These objects have the machine's name. They are its Machine, bootstrap and infrastructure objects, which
+    are orphaned so that the host stays in its cluster. The list is empty for a plain Node, and for a machine
+    that is leaving already.
     """
     spec = part(machine, "spec")
     status = part(machine, "status")
@@ -243,9 +250,11 @@ def node_warning(machine: Mapping[str, Any]) -> str:
 
 
 def reset_warning(machine: Mapping[str, Any]) -> str:
-    """Return a warning if the host has missed its reset, or may miss it, and so keeps its kubelet; else "".
+    """Return a warning for `uninstall` if a host's kubelet was not removed, or may not be; else "".
 
-    Without its ScheduledMachine, no next join resets the host, and no condition reports a missed reset.
+    Cluster API's provider resets a host when its Machine is deleted, which stops the kubelet. A host that is
+    off misses that. Without its ScheduledMachine, no next join resets the host, and no condition reports a
+    missed reset.
     """
     spec = part(machine, "spec")
     status = part(machine, "status")
@@ -262,7 +271,10 @@ def reset_warning(machine: Mapping[str, Any]) -> str:
 
 
 def what_stays(machine: Mapping[str, Any], *, open_nodes: bool = False) -> str:
-    """Return which objects of a machine stay when its ScheduledMachine is deleted."""
+    """Return in words what is left of a machine after `uninstall`, for that command's table.
+
+    `open_nodes` is the option `--open-nodes`, which opens the plain Nodes of this cluster after their drain.
+    """
     if name := plain_node(machine):
         if open_nodes and not secret_of(machine):
             return f"Node {name}" + (", drained and then opened" if _closes(machine) else "")
@@ -288,7 +300,11 @@ def returns_by_itself(machine: MachineView) -> bool:
 
 
 def owner_rule(machine: MachineView, now: datetime) -> str:
-    """Return how the owner keeps a Node closed despite an override or a release; empty if nothing does."""
+    """Return in words how the owner keeps a Node closed despite an override or a release; else "".
+
+    The owner may be at the desk, or have named a time until which the host stays out. Commands add this to
+    their result, so that the user does not expect the Node to open at once.
+    """
     need = stored_need(machine, now)
     hold = reclaimed(machine)
     if hold is None or not ends_of_hold(machine, hold.reason).keeping:
@@ -297,7 +313,11 @@ def owner_rule(machine: MachineView, now: datetime) -> str:
 
 
 def why_overruled(machine: MachineView, now: datetime) -> str | None:
-    """Return why a machine stays out, whatever its override and its provider say; None if they decide."""
+    """Return why a machine stays out, whatever its override and its provider say; None if they decide.
+
+    The kill switch, a reclaim, `enabled: false` and a deletion are stronger than both. Commands name that
+    rule, so that the user knows why a change has no effect yet.
+    """
     target: Target = way_of(machine).context_of(Observation(machine=machine), now, DEFAULT_POLICY).target
     match target.decider:
         case Decider.OVERRIDE | Decider.PROVIDER | Decider.HELD | Decider.NEVER_RESOLVED | Decider.OWNER:

@@ -69,6 +69,7 @@ def _is_old(body: Mapping[str, Any]) -> bool:
 
 
 def _has_own_schedule(body: Mapping[str, Any]) -> bool:
+    """Whether this is a machine of `v1alpha1` with its hours inline, and so must be split in two objects."""
     return _is_old(body) and "kind" not in part(part(body, "spec"), "schedule")
 
 
@@ -79,7 +80,8 @@ def _is_prometheus(body: Mapping[str, Any]) -> bool:
 def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str]:
     """Return a valid document without Prometheus credentials, and a note on the flags that it needs, or "".
 
-    `url` stays: without it, the query would be sent to whichever server the operator has named.
+    `url` stays: without it, the query would be sent to whichever server the operator has named. Old
+    PrometheusSpotSchedules had the credentials in their spec. They are now flags of `5spot provider run`.
     """
     if not _is_prometheus(body):
         return body, ""
@@ -92,6 +94,10 @@ def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str
 
 
 def _split(body: Mapping[str, Any], origin: Origin) -> Iterator[Document]:
+    """Yield a TimeBasedSpotSchedule with an old machine's inline hours, then the machine that refers to it.
+
+    Both keep the origin of the old manifest, so that errors name its lines.
+    """
     metadata = part(body, "metadata")
     spec = part(body, "spec")
     window = dict(part(spec, "schedule"))
@@ -129,7 +135,10 @@ def _manifest_metadata(metadata: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _below(origin: Origin, new: str, old: str) -> Origin:
-    """Return an origin that looks up a field under the path `new` at the old manifest's path `old`."""
+    """Return an origin that looks up a field under the path `new` at the old manifest's path `old`.
+
+    The conversion moves fields, but an error must name the line in the file that the user wrote.
+    """
 
     def line_of(field: str) -> int:
         return origin.line_of(old + field.removeprefix(new) if field.startswith(new) else field)

@@ -69,7 +69,7 @@ class WaitingOwner(NamedTuple):
 
     @property
     def finding(self) -> CheckResult:
-        """The waiting request as a warning for `status` and `doctor`."""
+        """A warning for `status` and `doctor` that an owner wants the host back, and has got no answer."""
         since = f" since {format_instant(at)}" if (at := self.request.at) else ""
         text = f"{self.machine} is requested back{since}, without an answer: {self.request.reason}"
         return CheckResult(CheckLevel.WARNING, "Owner waits", text, BY_HAND, (self.machine,))
@@ -103,7 +103,7 @@ class Outages:
 
     @property
     def warnings(self) -> list[str]:
-        """A sentence for each stopped process, with what to do."""
+        """A sentence for each stopped controller or provider, with what to do, for a command's warnings."""
         return [
             *(
                 f"{it.subject}: {it.message}. Start the controller; {_OLD_LEASE}; {BY_HAND}"
@@ -132,7 +132,11 @@ class Outages:
         return bool(self.no_leader or (machine.intent.node_name and node_outage(machine)))
 
     def hides_requests(self, machine: MachineView) -> bool:
-        """Whether a request on the machine's Node gets no answer, and so does not show in its status."""
+        """Whether a request on the machine's Node gets no answer, and so does not show in its status.
+
+        That is so without a leader, or if the controller cannot act on the Node. The caller must then read
+        the Node itself to find an owner who waits.
+        """
         return bool(self.no_leader or node_outage(machine))
 
 

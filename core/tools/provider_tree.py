@@ -39,14 +39,16 @@ class Branch:
 
 
 def provider_tree(root: ScheduleReference, members: Members, now: datetime) -> Branch:
-    """Return the tree below a provider. Its size is linear in the references, even with shared members.
+    """Return the provider `root` and the members of its composites as a tree, for `5spot explain`.
 
-    A composite's members are listed where it first appears. If it does not cause the answer there, they are
-    listed again where it first does.
+    The tree marks the providers that cause the answer. Its size is linear in the references, even with shared
+    members. A composite's members are listed where it first appears. If it does not cause the answer there,
+    they are listed again where it first does.
     """
     listed: set[tuple[str, bool]] = set()
 
     def branch(reference: ScheduleReference, depth: int, *, decides: bool) -> Branch:
+        """Return a provider with its members. `decides` says that the root's answer comes from it."""
         node = _alone(reference, members, decides=decides)
         logic = members.logic(reference)
         if not isinstance(logic, Composite):
@@ -65,7 +67,10 @@ def provider_tree(root: ScheduleReference, members: Members, now: datetime) -> B
 
 
 def _alone(reference: ScheduleReference, members: Members, *, decides: bool) -> Branch:
-    """Return the branch of one provider, without its members."""
+    """Return one provider's answer and its cause as a node of the tree, without the members of a composite.
+
+    `members` looks up providers. `decides` says that the answer at the root comes from this one.
+    """
     seen = members.seen(reference)
     verdict = verdict_of(seen, reference)
     view = value_of(seen)

@@ -69,7 +69,7 @@ class Statement(NamedTuple):
 
     @property
     def is_quote(self) -> bool:
-        """Whether the text is the message of each machine."""
+        """Whether the text is the exact status message of each machine, and not a summary of several."""
         return all(each.message == self.text for each in self.remarks)
 
 
@@ -82,10 +82,10 @@ def grouped(items: Iterable[T], key: Callable[[T], K]) -> dict[K, list[T]]:
 
 
 def statements(remarks: Sequence[MachineMessage], reason: str) -> list[Statement]:
-    """Group the machines' messages about one reason, and return a statement for each group, in order.
+    """Group the machines' messages about one condition reason, so that a report prints each text once.
 
     Equal messages share a statement. Different messages with the same summary share one if there are more
-    than a few. Each message is in exactly one statement.
+    than a few; its text is then that summary. Each message is in exactly one statement, in order.
     """
     # The message of a trouble has details. The others add only names to their summary.
     has_details = (
@@ -96,6 +96,7 @@ def statements(remarks: Sequence[MachineMessage], reason: str) -> list[Statement
     alone = grouped((same[0] for same in by_message.values() if len(same) == 1), lambda each: each.summary)
 
     def text(remark: MachineMessage) -> str:
+        """Return a machine's summary if enough others share only that; else its own message."""
         is_summed_up = len(by_message[remark.message]) == 1 and len(alone[remark.summary]) > few
         return remark.summary if is_summed_up else remark.message
 

@@ -17,6 +17,7 @@ class UnknownMachine(FivespotError):  # noqa: N818 - a fact about the name
     """A name matches no machine, or machines in several namespaces. `remedy` is the end of the message."""
 
     def __init__(self, problem: str, remedy: str = "") -> None:
+        """Join `problem` and `remedy` into the message. Callers can also read `remedy` alone."""
         super().__init__(problem + remedy)
         self.remedy = remedy
 
@@ -93,6 +94,7 @@ def one_called(fleet: Fleet, name: str) -> Machine:
 
 
 def _called(fleet: Fleet, name: str) -> tuple[Machine, ...]:
+    """Return the machines with this name. Without any, raise UnknownMachine, which suggests a known name."""
     machines = fleet.called(name)
     if not machines:
         raise UnknownMachine(f"{name!r}: ", fleet.suggest_names(name))
@@ -100,7 +102,10 @@ def _called(fleet: Fleet, name: str) -> tuple[Machine, ...]:
 
 
 def zones_of(fleet: Fleet) -> set[str]:
-    """Return the time zones of the machines' schedules; without machines, those of all schedules."""
+    """Return the time zones of the machines' schedules; without machines, those of all schedules.
+
+    Commands use them to read a time that the user has typed without a zone, or to show local times.
+    """
     providers = Providers(fleet.providers)
     keys = {machine.provider_key for machine in fleet.machines} or set(providers)
     return providers.timezones(key for key in keys if key is not None and key in providers)

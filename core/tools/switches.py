@@ -11,9 +11,10 @@ SWITCHES: Final = {"killSwitch": False, "enabled": True}
 
 
 def idle_switches(machine: Mapping[str, Any]) -> tuple[str, ...]:
-    """Return the switches that a manifest explicitly sets to their default.
+    """Return which of `killSwitch` and `enabled` a manifest explicitly sets to their default.
 
-    An export from a cluster gives none, because there the API server has added the defaults.
+    `lint` reports them: each apply of such a manifest undoes what a person has set in an emergency. An export
+    from a cluster gives none, because there the API server has added the defaults.
     """
     if machine["metadata"].get("resourceVersion"):
         return ()

@@ -53,7 +53,11 @@ def later_term_warnings(first: date, today: date) -> Iterator[str]:
 
 
 def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:
-    """Yield a warning for the events that are cut at each end, and one for the years without an event."""
+    """Yield warnings where a calendar file does not fit the range of days that the user has chosen.
+
+    Events that cross an end of the range are cut. A whole year without an event suggests that the file does
+    not cover it. In both cases, the schedule may lend hosts at the wrong times.
+    """
     events = calendar.events
     zone = calendar.zone
     (begins, ends) = calendar.known()

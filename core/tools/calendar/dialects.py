@@ -28,7 +28,10 @@ def day_meant(at: date, home: tzinfo) -> date:
 
 
 def end_meant(at: date, home: tzinfo) -> date:
-    """Return the day after an all-day event that ends at midnight, or in the minute before."""
+    """Return the exclusive end date of an all-day event whose end may be written as a time.
+
+    Calendar programs write midnight, or the minute before. `home` is the schedule's time zone.
+    """
     return day_meant(at, home) + timedelta(days=_ends_day(at))
 
 

@@ -135,6 +135,7 @@ def _shape(day: date, events: list[CalendarEvent], calendar: EventCalendar) -> S
     shown = _shown(events, calendar.zone)
 
     def minute(edge: datetime) -> int:
+        """Return an instant of this day in minutes after local midnight, by the wall clock."""
         # In some zones the clock skips midnight, so the day begins at 01:00.
         if edge in (begins, ends):
             return 0 if edge == begins else DAY_MINUTES
@@ -145,7 +146,7 @@ def _shape(day: date, events: list[CalendarEvent], calendar: EventCalendar) -> S
 
 
 def _shown(events: Iterable[CalendarEvent], zone: ZoneInfo) -> str:
-    """Return names and times for an error message."""
+    """Return the events' names and local times, for the error that a schedule cannot express them."""
     return ", ".join(
         f"{event.name or 'an event'} from {event.start.astimezone(zone).isoformat()} to "
         f"{event.end.astimezone(zone).isoformat()}"

@@ -22,6 +22,7 @@ def window(hours: Hours) -> dict[str, Any]:
 
 
 def _clock(minutes: int) -> str:
+    """Format minutes after midnight as `HH:MM`. The end of the day is `24:00`; other values wrap around."""
     return "24:00" if minutes == DAY_MINUTES else "{:02}:{:02}".format(*divmod(minutes % DAY_MINUTES, 60))
 
 
@@ -37,7 +38,11 @@ def minute_of(day: date, local: datetime, shown: str) -> int:
 
 
 def change(shape: Shape, usual: Shape) -> dict[str, Any]:
-    """Return the override that turns a day with the usual windows into one with the windows of `shape`."""
+    """Return the override that turns a day with the usual windows into one with the windows of `shape`.
+
+    Both arguments list a day's open windows, in minutes after midnight. If a later `open` or an earlier
+    `close` is enough, the override has only these. Otherwise it lists all windows; none closes the day.
+    """
     if shape:
         opening = shape[0][0]
         closing = shape[-1][1]
@@ -48,7 +53,10 @@ def change(shape: Shape, usual: Shape) -> dict[str, Any]:
 
 
 def _cut(shape: Shape, *, open: int = -DAY_MINUTES, close: int = 2 * DAY_MINUTES) -> Shape:  # noqa: A002 - the field's name
-    """Return the windows, cut so that none starts before the minute `open` or ends after `close`."""
+    """Return the windows, cut so that none starts before the minute `open` or ends after `close`.
+
+    This is what `open` and `close` of a schedule's override do to a day.
+    """
     cut = ((max(start, open), min(end, close)) for start, end in shape)
     return tuple((start, end) for start, end in cut if start < end)
 

@@ -101,6 +101,8 @@ def differences(
 ) -> list[Mismatch]:
     """Return the intervals in which a schedule disagrees with `wanted`, in order.
 
+    `5spot calendar` uses this to verify that a schedule opens exactly as its source calendar says.
+
     Args:
         kind: the kind of the schedule.
         spec: the spec of the schedule.

@@ -72,6 +72,7 @@ class CalendarOrigin:
         return days, during, margins
 
     def _days(self) -> Days:
+        """Return the first and the last day that the schedule was generated for, from its annotation."""
         text = self.annotations.get(CALENDAR_DAYS, "")
         if _DATES.fullmatch(text):
             with suppress(InvalidSpec):
@@ -80,18 +81,20 @@ class CalendarOrigin:
         raise self._invalid(CALENDAR_DAYS, f"write the first and the last day, {example}")
 
     def _margins(self) -> Margins:
+        """Return the time that was added before and after each session or event, from its annotation."""
         text = self.annotations.get(CALENDAR_MARGINS, str(Margins()))
         if (match := re.fullmatch("([0-9]{1,4})m/([0-9]{1,4})m", text)) is None:
             raise self._invalid(CALENDAR_MARGINS, "write the minutes before and after, such as 90m/120m")
         return Margins(*(timedelta(minutes=int(minutes)) for minutes in match.groups()))
 
     def _invalid(self, key: str, remedy: str) -> InvalidSpec:
+        """Return the error to raise for an invalid value in the schedule's annotation `key`."""
         field = f"{self.provider.label}: metadata.annotations[{key}]"
         return InvalidSpec(field, self.annotations.get(key, ""), remedy)
 
 
 def origin_of(provider: Provider) -> CalendarOrigin | None:
-    """Return the origin of a schedule; None if it was not made from a calendar."""
+    """Return what `5spot calendar` made a schedule from, by its annotations; None for any other provider."""
     annotations = (provider.body.get("metadata") or {}).get("annotations") or {}
     generated = provider.kind in SCHEDULE_KINDS and CALENDAR in annotations
     return CalendarOrigin(provider, annotations[CALENDAR], annotations) if generated else None

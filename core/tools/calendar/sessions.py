@@ -87,6 +87,7 @@ def hours_of(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
     shown = "/".join(edge.isoformat() for edge in local)
 
     def minute(edge: datetime) -> int:
+        """Return a local time in minutes after the midnight of its own date."""
         # In some zones the clock skips midnight, so the day begins at 01:00.
         begins, _ = span(edge.date(), edge.date(), zone)
         return 0 if edge == begins else minute_of(day, edge, shown)
@@ -109,7 +110,7 @@ def _usual_week(shapes: Mapping[date, Shape]) -> list[Shape]:
 
 
 def _windows(week: list[Shape]) -> list[dict[str, Any]]:
-    """Return the windows of the week, each with all its days."""
+    """Return `spec.windows` for the open hours of each weekday. Equal hours share an entry."""
     found: dict[Hours, list[int]] = {}
     for weekday, shape in enumerate(week):
         for hours in shape:

@@ -63,7 +63,10 @@ def enforcement(
 
 
 def begun(shipped: Iterable[ShippedPolicy], found: Iterable[Mapping[str, Any]]) -> list[ShippedPolicy]:
-    """Return the shipped policies that are at least partly installed: `found` has a policy or binding."""
+    """Return the shipped policies that are at least partly installed: `found` has a policy or binding.
+
+    If the policies are optional in a cluster, `doctor` checks only these.
+    """
     names = [each["metadata"]["name"] for each in found]
     return [policy for policy in shipped if any(policy.name in name for name in names)]
 

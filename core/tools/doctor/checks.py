@@ -79,7 +79,7 @@ def level_of(severity: ReasonSeverity) -> CheckLevel:
 def shortened(findings: Iterable[CheckResult]) -> Iterator[CheckResult]:
     """Yield at most `_MANY` warnings or failures with the same fix, and one result that counts the rest.
 
-    OK results are all kept.
+    OK results are all kept. This keeps a report readable when thousands of objects have the same problem.
     """
     for (level, fix), found in grouped(findings, lambda it: (it.level, it.fix)).items():
         yield from found if level is CheckLevel.OK else found[:_MANY]
@@ -119,7 +119,11 @@ def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> CheckResu
 
 
 def _other_groups(kind: Kind, allowed: AllowedGroups, wanted: Any, found: Any) -> CheckResult | None:
-    """Return a warning if the installed CRD allows other API groups than `allowed`; else None."""
+    """Return a warning if the installed CRD allows other API groups than `allowed`; else None.
+
+    `wanted` is the schema that this command would install, and `found` is the cluster's. The groups are those
+    from which a machine may embed bootstrap and infrastructure objects.
+    """
     for template in ("bootstrapSpec", "infrastructureSpec"):
         if _pattern(wanted, template) != _pattern(found, template):
             options = " ".join(
@@ -135,19 +139,21 @@ def _other_groups(kind: Kind, allowed: AllowedGroups, wanted: Any, found: Any) -
 
 
 def _pattern(schema: Any, template: str) -> Any:
+    """Return the regular expression with which a CRD's schema limits `spec.<template>.apiVersion`, if any."""
     for name in ("spec", template, "apiVersion"):
         schema = (schema.get("properties") or {}).get(name) or {}
     return schema.get("pattern")
 
 
 def _schema(definition: Mapping[str, Any], version: str) -> Any:
+    """Return the OpenAPI schema of one version of a CRD; empty if the CRD lacks that version."""
     versions = definition.get("spec", {}).get("versions", [])
     found: Mapping[str, Any] = next((entry for entry in versions if entry.get("name") == version), {})
     return found.get("schema", {}).get("openAPIV3Schema", {})
 
 
 def _lacking(wanted: Any, found: Any, path: str) -> Iterator[str]:
-    """Return the paths of the properties that only `wanted` has."""
+    """Yield the paths of the fields that our CRD schema `wanted` has, and the installed one `found` lacks."""
     if not isinstance(found, Mapping) or found.get("x-kubernetes-preserve-unknown-fields"):
         return
     for below in ("items", "additionalProperties"):
@@ -205,7 +211,11 @@ def specs(machines: Iterable[MachineView]) -> list[CheckResult]:
 def clusters(
     machines: Iterable[MachineView], found: Mapping[tuple[str, str], Known[ClusterView]]
 ) -> list[CheckResult]:
-    """Check the Clusters that machines name."""
+    """Check that each Cluster which a machine names exists, and is neither paused nor being deleted.
+
+    `found` has the Clusters by namespace and name. Return the problems, or else one OK result if any is in
+    use.
+    """
     # A machine without the name of a Cluster has an invalid spec, which `specs` reports.
     users = Counter(
         (machine.metadata.namespace, machine.intent.cluster_name)
@@ -218,7 +228,10 @@ def clusters(
 
 
 def _cluster(subject: str, count: int, known: Known[ClusterView] | None) -> CheckResult | None:
-    """Check one Cluster, which `count` machines name."""
+    """Return the problem of a Cluster that `count` machines name; None if it has none.
+
+    `known` is None if the Cluster does not exist.
+    """
     cluster = value_of(known)
     if known is None:
         text = f"does not exist, but {counted(count, 'machine refers', 'machines refer')} to it"

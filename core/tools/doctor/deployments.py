@@ -108,7 +108,10 @@ def placement(
 
 
 def _refusal(pod: Object, node: Object, lent: Collection[str]) -> str:
-    """Return why a pod of 5-Spot cannot run on this Node; empty if it can."""
+    """Return why a pod of 5-Spot cannot run on this Node; empty if it can.
+
+    The Nodes in `lent`, and those with the consent label, are excluded: 5-Spot would end its own pod there.
+    """
     if CONSENT in labels_of(node) or name_of(node) in lent:
         return "for lending"
     if not selects(pod, node):
@@ -119,6 +122,7 @@ def _refusal(pod: Object, node: Object, lent: Collection[str]) -> str:
 
 
 def _available(deployment: Deployment, namespace: str) -> CheckResult:
+    """Check that a Deployment of 5-Spot has all its replicas. It fails with none, and warns with too few."""
     subject = f"Deployment {namespace}/{deployment.name}"
     if not deployment.wanted:
         fix = f"kubectl scale deployment {deployment.name} -n {namespace} --replicas=2"

@@ -87,7 +87,12 @@ def awaiting_release(machine: MachineView) -> ReclaimedMachine | None:
 
 
 def _troubles(placed: Machine, providers: Providers, now: datetime) -> Iterator[MachineTrouble]:
-    """Yield the troubles in a machine's status, and those that an outdated status does not show yet."""
+    """Yield what needs a person in a machine's status, and what an outdated status does not show yet.
+
+    The latter are an unhandled change, an overdue return of the host, and a pause. After an unhandled edit of
+    the spec, the stored troubles are left out, except a host that is lent too long. So is a hold that ends by
+    itself.
+    """
     machine = placed.view
     # Two conditions may have the same reason. The first one is the cause.
     first: dict[str, MachineTrouble] = {}
@@ -140,7 +145,9 @@ def _context(placed: Machine, providers: Providers, now: datetime) -> ReconcileC
 def _unhandled_change(context: ReconcileContext) -> str:
     """Return the change that the controller should have handled by now, but the status does not show.
 
-    The result is empty if the status agrees with the target.
+    The result is empty if the status agrees with the target. Such a change, like a new override or a closed
+    window, suggests that the controller is not running. A provider's new answer, and the end of an owner's
+    keep, get some minutes first.
     """
     target = context.target
     since = context.verdict.last_transition
@@ -170,5 +177,9 @@ def _describe_command(namespace: str, *names: str) -> str:
 
 
 def _pitfalls(machine: MachineView) -> tuple[Pitfall, ...]:
+    """Return the warnings of `lint` about a machine's bootstrap and infrastructure specs, for `doctor`.
+
+    A plain Node has none, and neither has a machine with an invalid spec.
+    """
     spec = machine.spec
     return (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec is not None and spec.node is None else ()

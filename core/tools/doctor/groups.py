@@ -27,7 +27,12 @@ def findings_of(remarks: Sequence[MachineMessage], reason: str) -> list[Statemen
 
 
 def sentence(statement: Statement, *, glue: str = ": ", example: bool = True) -> str:
-    """Return a statement with the names of some of its machines. `glue` is between a name and its message."""
+    """Return the message of a check result for machines with the same trouble, with some of their names.
+
+    If all have the same message, it is quoted once. Otherwise the result is a count and a summary, and with
+    `example` also the first machine's message, unless the causes differ. `glue` is between a name and its
+    message.
+    """
     first, *others = statement.remarks
     if statement.is_quote:
         also = f" (also {listed([each.machine for each in others])})" if others else ""

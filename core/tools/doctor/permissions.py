@@ -47,6 +47,7 @@ class Right:
 
 
 def _rights(group: str, resource: str, *verbs: str, loss: str = "") -> tuple[Right, ...]:
+    """Return a permission for each verb. `loss` makes them optional, and says what happens without them."""
     return tuple(Right(group, resource, verb, loss=loss) for verb in verbs)
 
 
@@ -184,12 +185,14 @@ def denials(denied: Iterable[Right]) -> tuple[tuple[str, str], ...]:
 
 
 def _shown(right: Right) -> str:
+    """Return the resource of a denied permission for a message, with what is lost if it is optional."""
     where = f" in namespace {right.namespace}" if right.namespace else ""
     loss = f", so {right.loss}" if right.loss else ""
     return f"{right.label}{f' {right.name}' if right.name else ''}{where}{loss}"
 
 
 def _grant(right: Right, verbs: list[str]) -> str:
+    """Return the advice for denied verbs: the RBAC rule to add, or for Secrets a command to run."""
     where = f"a Role in namespace {right.namespace}" if right.namespace else "a ClusterRole"
     named = f", resourceNames: [{right.name}]" if right.name else ""
     group = right.group or '""'

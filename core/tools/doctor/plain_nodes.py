@@ -118,15 +118,21 @@ def agents(machines: Iterable[MachineView]) -> list[CheckResult]:
 
 
 def _awaits_agent(machine: MachineView) -> bool:
+    """Whether the machine is lent, but its node agent has not confirmed the spec yet."""
     return machine.status.phase == Phase.ACTIVE.value and _agent_reason(machine) == reasons.AGENT_STARTING
 
 
 def _agent_reason(machine: MachineView) -> str:
+    """Return the reason of the machine's condition AgentReady; empty without that condition."""
     return reason_of(machine.status, reasons.AGENT_READY)
 
 
 def _desk(node: Object, spec: ScheduledMachineSpec | None) -> _Desk:
-    """Return the Node with its taints, split into those that 5-Spot sets or will set, and all others."""
+    """Return the Node with its taints, split into those that 5-Spot sets or will set, and all others.
+
+    `doctor` needs the split to tell whether it is 5-Spot that keeps a DaemonSet off the Node. Only taints
+    that block new pods count. `spec` is that of the machine that lends the Node.
+    """
     ours = {Barrier(CLOSED_TAINT)}
     if spec is not None:
         hard = (each for each in spec.node_taints if each.effect is not TaintEffect.PREFER_NO_SCHEDULE)
@@ -143,6 +149,7 @@ def _desk(node: Object, spec: ScheduledMachineSpec | None) -> _Desk:
 
 
 def _reboots(subject: str, name: str, add_on: Rebooter, nodes: Sequence[str]) -> CheckResult:
+    """Warn that the DaemonSet `name` of an add-on, such as kured, may reboot these lent Nodes."""
     text = (
         f"{name} reboots a host {add_on.when}, which ends its owner's open programs; "
         f"it can run on {listed(nodes, _NAMED)}"
@@ -151,7 +158,11 @@ def _reboots(subject: str, name: str, add_on: Rebooter, nodes: Sequence[str]) ->
 
 
 def _kept_off(subject: str, keys: frozenset[str], names: Sequence[str], *, is_needed: bool) -> CheckResult:
-    """Return the warning for DaemonSets that do not tolerate our taints with these keys."""
+    """Return the warning for DaemonSets that do not tolerate our taints with these keys.
+
+    `is_needed` says that they give pods their network, storage or devices. The fix is then a toleration;
+    otherwise it is to keep them off lent Nodes.
+    """
     if lasting := keys - _PASSING:
         effect = f"select a lent Node, but get no new pod there, because of the taint {listed(lasting)}"
     elif CLOSED_TAINT in keys:
@@ -175,6 +186,7 @@ def _pod(daemon_set: Object) -> Object:
 
 
 def _untolerated(daemon_set: Object, taints: Iterable[Barrier]) -> set[str]:
+    """Return the keys of those taints that the DaemonSet's pods do not tolerate."""
     return {taint.key for taint in taints if not tolerates(_pod(daemon_set), taint)}
 
 

@@ -62,6 +62,7 @@ def matches(term: Object, node: Object) -> bool:
 
 
 def _holds(requirement: Object, found: Mapping[str, str]) -> bool:
+    """Whether a Node's labels or fields, `found`, meet one requirement of a node selector term."""
     key = requirement["key"]
     operator = requirement["operator"]
     if operator in ("In", "NotIn"):

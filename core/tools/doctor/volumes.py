@@ -56,7 +56,11 @@ def tied_volumes(
 
 
 def stranded(tied: Iterable[TiedVolume], claims: Iterable[Object], subject: str) -> list[CheckResult]:
-    """Warn of each tied volume, unless its claim ends with its pod, as that of an ephemeral volume does."""
+    """Warn of each volume that only lent Nodes can mount: its pods run nowhere while these are closed.
+
+    `claims` are PersistentVolumeClaims. A volume whose claim ends with its pod, as that of an ephemeral
+    volume does, gets no warning.
+    """
     ephemeral = {
         name_of(claim)
         for claim in claims
@@ -68,6 +72,7 @@ def stranded(tied: Iterable[TiedVolume], claims: Iterable[Object], subject: str)
 
 
 def _message(volume: TiedVolume) -> str:
+    """Return the warning that a volume ties its pods to lent Nodes."""
     claim = f"of the claim {volume.claim}" if volume.claim else "without a claim"
     where = "that Node is" if len(volume.nodes) == 1 else "these Nodes are"
     return (

@@ -42,7 +42,9 @@ _INCOMPLETE: Final = warning(
 def addition(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> Output:
     """Return the wanted manifests without those that would change a stored object, with notes on them.
 
-    `nodes` has the Node of each wanted machine, in the same order.
+    `nodes` has the Node of each wanted machine, in the same order. `5spot init --nodes` prints the result, so
+    that its apply only adds to the cluster. The notes say what was left out and why, and warn that a pruning
+    tool would delete what the output lacks.
 
     Raises:
         FivespotError: nothing is left, or a new provider would give other machines a schedule.
@@ -85,7 +87,11 @@ def addition(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> O
 def _machines(
     wanted: Output, nodes: Sequence[NodeView], existing: Existing, stored: Mapping[Key, Manifest]
 ) -> tuple[list[Manifest], dict[str, str]]:
-    """Return the machines to print, and the reason for each one that is left out, by its name."""
+    """Return the machines to print, and the reason for each one that is left out, by its name.
+
+    A machine is left out if it would change the stored one of its name, or another machine has its Node.
+    `stored` has the namespace's objects by kind and name.
+    """
     by_host = grouped((*existing.here, *(existing.elsewhere or ())), host_of)
     machines = []
     left_out = {}
@@ -103,6 +109,7 @@ def _machines(
 
 
 def _followed(provider: Manifest) -> str:
+    """Warn that the new machines follow this stored schedule, not the one that was asked for."""
     return warning(
         f"the printed machines follow the cluster's {label_of(provider)} instead: {described(provider)}; "
         f"for other hours, {RENAME}"
@@ -166,7 +173,11 @@ def _differs(manifest: Manifest, stored: Manifest) -> str:
 
 
 def _lent_by(machine: Manifest, node: NodeView, naming: Sequence[Manifest], *, all_known: bool) -> str:
-    """Return why the Node belongs to another machine; empty if it does not."""
+    """Return why `init` must not add this machine, because another one has its Node; else "".
+
+    `naming` has the stored machines that name a Node of this name. `all_known` is false if the user may not
+    list other namespaces; a Node that consents to another namespace then counts as taken.
+    """
     namespace = machine["metadata"]["namespace"]
     consent = node.labels.get(CONSENT)
     for other in naming:

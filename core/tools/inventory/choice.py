@@ -57,6 +57,10 @@ def chosen(texts: Sequence[str], labels: Mapping[str, Mapping[str, str]]) -> tup
 
 
 def _matching(text: str, labels: Mapping[str, Mapping[str, str]]) -> set[str]:
+    """Return the Nodes that `text` selects as a label selector; none if it is no valid selector.
+
+    `labels` has the labels of each Node, by its name.
+    """
     try:
         wanted = parse_selector(text)
     except InvalidSpec:  # names with blanks between them
@@ -65,6 +69,7 @@ def _matching(text: str, labels: Mapping[str, Mapping[str, str]]) -> set[str]:
 
 
 def _unknown(name: str, labels: Mapping[str, Collection[str]]) -> str:
+    """Return the error for a word of `--nodes` that names no Node. `labels` has each Node's label keys."""
     if any(name in keys for keys in labels.values()):
         return (
             f"--nodes: no Node is called {name}; as a label, it selects no Node together with the other words"

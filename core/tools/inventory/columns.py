@@ -41,6 +41,7 @@ _IN_BRACKETS: Final = re.compile(r"""\[([^][]*)\]|\{([^{}]*)\}|@?\((?=.*[,;'"\n]
 
 
 def _name(text: str) -> str:
+    """Return the object name for a spreadsheet cell, such as `desk-9` for `Desk 9`, or raise ValueError."""
     # `as_name` would drop the mark, with which the author may have struck out the row.
     if re.match(r"""[^\w(\["']""", text):
         raise ValueError("it begins with a mark; remove the mark, or write # instead to leave the row out")
@@ -48,6 +49,7 @@ def _name(text: str) -> str:
 
 
 def _node(text: str) -> str:
+    """Return the Node name in a spreadsheet cell. Raise ValueError if the cell has several values."""
     if re.search("[,;|\t]", text):
         raise ValueError(
             "it has a separator; write one Node in each row, and the header with the same separators"
@@ -56,6 +58,10 @@ def _node(text: str) -> str:
 
 
 def _address(text: str) -> str:
+    """Return the host name or IP address in a spreadsheet cell, normalised and without a prefix length.
+
+    Raise ValueError, with advice, for a word such as `dhcp` or an address at which no host can be reached.
+    """
     if (name := text.lower().removesuffix(".")) in _NO_ADDRESS:
         raise ValueError("it is a placeholder; write the host's IP address or full name, or delete the row")
     if kind := unusable_kind(text):
@@ -73,6 +79,7 @@ def _address(text: str) -> str:
 
 
 def _number(text: str) -> int:
+    """Parse the whole number in a cell. A spreadsheet may have saved 22 as `22.0` or `22,00`."""
     if (match := re.fullmatch("([0-9]{1,9})([.,]00?)?", text)) is None:
         raise ValueError("write a whole number")
     return int(match[1])
@@ -85,13 +92,14 @@ def _port(text: str) -> int:
 
 
 def _secret(text: str) -> str:
+    """Return the name of a Secret from a spreadsheet cell, in lower case. Raise ValueError if invalid."""
     if not re.fullmatch(str(OBJECT_NAME.pattern), text.lower()):
         raise ValueError("write the name of a Secret: letters, digits, '-' and '.'")
     return text.lower()
 
 
 def _entries(text: str, separator: str = "[,;\n]") -> list[str]:
-    """Return the entries of a list, without brackets around the list and quotes around an entry."""
+    """Split a cell such as `[a, "b"]`, into its distinct entries, without brackets and quotes."""
     if found := _IN_BRACKETS.fullmatch(text):
         text = "".join(found.groups(""))
     # An entry with a backslash keeps its quotes, and is refused: each language has other escapes.
@@ -100,7 +108,7 @@ def _entries(text: str, separator: str = "[,;\n]") -> list[str]:
 
 
 def program_entries(text: str) -> list[str]:
-    """Return the entries of a cell such as `java; blender`. `lint` finds other separators in them.
+    """Return the `killIfCommands` of a cell such as `java; blender`. `lint` finds other separators in them.
 
     Raises:
         ValueError: an entry has half a pair of brackets, and so would match no program.

@@ -56,7 +56,10 @@ class Output:
 
 
 def stored_machines(manifests: Sequence[Manifest], existing: Existing) -> list[Manifest]:
-    """Return the machines of the cluster that have the name and the host of one of the manifests."""
+    """Return the machines of the cluster that have the name and the host of one of the manifests.
+
+    These are the machines that an apply of the output of `5spot init` updates.
+    """
     hosts = {key_of(each): host_of(each) for each in manifests if each["kind"] == MACHINE_KIND}
     return [each for each in existing.here if hosts.get(key_of(each)) == host_of(each)]
 
@@ -126,6 +129,7 @@ def full_spec(body: Manifest) -> Manifest:
 
 
 def _texts(body: object, field: str) -> Mapping[str, str]:
+    """Return an object's labels or annotations, as `field` says; empty if they are missing or malformed."""
     found = value_at(body, "metadata", field)
     return found if isinstance(found, Mapping) else {}
 

@@ -43,7 +43,8 @@ _SWITCH: Final = "(en|dis)abled|active|lend|skip|excluded?|kill_?switch"
 def column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:
     """Return notes that name each renamed and each ignored column of the sheet.
 
-    An ignored column gets a warning if its heading suggests that it was meant to have an effect.
+    An ignored column gets a warning if its heading suggests that it was meant to have an effect. `labels` are
+    the columns that become labels, and so are not ignored.
     """
     # A misspelt column becomes a label, so the note says which it is.
     notes = [
@@ -63,7 +64,10 @@ def column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:
 
 
 def _remedy(heading: str, sheet: Sheet) -> str:
-    """Return how to get the effect that a heading suggests; empty if it suggests none."""
+    """Return advice for an ignored column whose heading suggests that it should have an effect; else "".
+
+    For example, `timezone` needs an option of `5spot init`, and `software` may mean the column `programs`.
+    """
     if re.fullmatch("column_[0-9]+", heading):
         return "it has values, but no heading. If they belong to a list, put the whole list into one cell"
     if re.fullmatch(_SWITCH, heading):

@@ -33,7 +33,10 @@ _NEVER_SHARED: Final = re.compile(
 
 
 def label_cells(row: SheetRow, label_columns: Sequence[str]) -> list[tuple[str, str]]:
-    """Return the key and the text of each label of a row. Of two with one key, the last counts."""
+    """Return key and raw text of each label in a spreadsheet row. Of two with one key, the last counts.
+
+    The labels come from the `label_columns`, and then from the `key=value` pairs in the column `labels`.
+    """
     pairs = [(label_key(name), row.cells[name]) for name in label_columns if name in row.cells]
     with contextlib.suppress(ValueError):  # reported with the other refused cells
         pairs += label_pairs(row.cells.get("labels", "")).items()
@@ -54,7 +57,10 @@ def labels_of(row: SheetRow, label_columns: Sequence[str]) -> dict[str, str]:
 
 
 def inherited_columns(pattern: FleetPattern, rows: Sequence[SheetRow]) -> list[str]:
-    """Return the filled columns whose name is the key of one of the pattern's labels."""
+    """Return the sheet's filled columns that are named like a label of the template machine, `pattern`.
+
+    `5spot init` reads them as labels without `--label`, so that each host gets its own value.
+    """
     keys = pattern.machine["metadata"].get("labels", {})
     filled = filled_columns(rows).difference(COLUMNS)
     return sorted(name for name in filled if label_key(name) in keys)
@@ -63,12 +69,12 @@ def inherited_columns(pattern: FleetPattern, rows: Sequence[SheetRow]) -> list[s
 def without_host_metadata(
     pattern: FleetPattern, rows: Sequence[SheetRow], label_columns: Sequence[str], keys: Collection[str]
 ) -> tuple[FleetPattern, list[str]]:
-    """Return the pattern without the labels that describe only its own host, and notes on what is copied.
+    """Remove the labels and annotations that describe only its own host from the template machine.
 
-    A label stays if it has the same value in all machines of the file, and its key names no place or person,
-    as `floor` does. It is removed if the sheet has a column of that name: the column replaces it, and an
-    empty cell gives no label. The `keys` of `--label` are removed too, since each Node supplies its own
-    value.
+    `5spot init` copies that machine, `pattern`, for each host. Return it with notes on what is copied. A
+    label stays if it has the same value in all machines of the file, and its key names no place or person, as
+    `floor` does. It is removed if the sheet has a column of that name: the column replaces it, and an empty
+    cell gives no label. The `keys` of `--label` are removed too, since each Node supplies its own value.
     """
     of_sheet = {key for row in rows for key, _ in label_cells(row, label_columns)}.union(keys)
     columns = filled_columns(rows)
@@ -96,7 +102,12 @@ def without_host_metadata(
 
 
 def _is_own(pattern: FleetPattern, path: Sequence[str], value: str, columns: Collection[str]) -> bool:
-    """Whether the label or annotation at `path` describes only the pattern's host, and must not be copied."""
+    """Whether a label or annotation of the template machine describes only its host, and must not be copied.
+
+    That is so if its key names a place, a person or a GitOps tool, the sheet has a column for it, its value
+    is the machine's name or host, or another machine of the file differs in it. `path` leads to it in the
+    manifest.
+    """
     return (
         _NEVER_SHARED.fullmatch(path[-1]) is not None
         or column_name(path[-1].rpartition("/")[2]) in set(columns).difference(COLUMNS)

@@ -31,7 +31,8 @@ def manifests_of(
     """Return the manifests for a sheet, and the problems of its rows, sorted by line.
 
     The manifests are the providers of each namespace, followed by the machines. Each machine gets `programs`,
-    followed by the programs of its row.
+    followed by the programs of its row. `pattern` is the template that `5spot init` copies for each row, and
+    `file` names the sheet in problems.
     """
     rows = sheet.rows
     made = []
@@ -83,6 +84,7 @@ def _values(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], list[tuple[
 
 
 def _machine(pattern: FleetPattern, values: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return a spreadsheet row's manifest: the template machine with the row's `values`, by column."""
     body = pattern.machine
     for name, value in values.items():
         if value not in ({}, []):
@@ -96,6 +98,10 @@ def _machine(pattern: FleetPattern, values: Mapping[str, Any]) -> Mapping[str, A
 
 
 def _duplicates(made: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str) -> Iterator[Problem]:
+    """Yield a problem for each row that repeats the Node, the name or the address of an earlier row.
+
+    `made` has each spreadsheet row with the machine that was made from it.
+    """
     seen: dict[tuple[object, ...], int] = {}
     for row, body in made:
         metadata = body["metadata"]
@@ -110,7 +116,10 @@ def _duplicates(made: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str) -
 
 
 def _merged(rows: Sequence[SheetRow], label_columns: Sequence[str], file: str) -> Iterator[Problem]:
-    """Yield the cells that differ from an earlier one, but would become the same label or namespace."""
+    """Yield a problem for each cell that differs from an earlier one, but gives the same label or namespace.
+
+    For example, `Büro 2` and `Buro-2` would silently become one value.
+    """
     seen: dict[tuple[str, str], tuple[str, int]] = {}
     for row in rows:
         cells = [
@@ -130,7 +139,11 @@ def _merged(rows: Sequence[SheetRow], label_columns: Sequence[str], file: str) -
 def _objections(
     made: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str, allowed: AllowedGroups
 ) -> Iterator[Problem]:
-    """Lint the rows' machines, and yield the errors, and the warnings about cell values, as problems."""
+    """Lint the rows' machines, and yield the errors, and the warnings about cell values, as problems.
+
+    `made` has each spreadsheet row with its machine. The row's line serves as the machine's file name, so
+    that each finding can be traced back to its row.
+    """
     rows = {str(row.line): row for row, _ in made}
     documents = [Document(body, Origin(file=str(row.line))) for row, body in made]
     for finding in lint(Fleet.from_documents(documents, allowed=allowed)):
@@ -164,6 +177,7 @@ def node_problems(
 
 
 def _problem(file: str, row: SheetRow, column: str, remedy: str) -> Problem:
+    """Return the problem of one cell of the spreadsheet `file`, with its line and value."""
     return Problem(
         file=file, line=row.line, object="", field=column, value=row.cells.get(column), remedy=remedy
     )

@@ -21,7 +21,7 @@ _CONSENT_FOLLOWS: Final = "5-Spot touches a Node only after this consent:"
 
 
 def system_notes(nodes: Iterable[Mapping[str, Any]]) -> list[str]:
-    """Return a warning for the Nodes whose owners work in Windows."""
+    """Warn of Nodes that run Windows or WSL: no node agent can see the owner there, to give the host back."""
     windows = []
     wsl = []
     for node in nodes:

@@ -47,7 +47,7 @@ def for_node(machine: Manifest, node: str) -> Manifest:
 
 
 def node_manifests(nodes: Sequence[NodeView], pattern: FleetPattern, namespace: str) -> Output:
-    """Return the pattern's providers, and a machine for each Node, all with `namespace` set.
+    """Return the template's providers, and a copy of its machine for each Node, all with `namespace` set.
 
     The namespace is explicit, because the consent label of a Node names it.
     """
@@ -90,7 +90,10 @@ def with_node_labels(
 
 
 def program_mistake(machine: Mapping[str, Any], allowed: AllowedGroups) -> Finding | None:
-    """Return the first error or warning of `lint` about the programs of a machine."""
+    """Return the first error or warning of `lint` about a machine's `killIfCommands`; None without one.
+
+    `5spot init` checks this before it copies the machine for each host.
+    """
     findings = lint(Fleet.from_documents([Document(machine, Origin(file=""))], allowed=allowed))
     about = (it for it in findings if it.field.startswith("spec.killIfCommands"))
     return next((it for it in about if it.level is not Level.NOTE), None)

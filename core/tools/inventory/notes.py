@@ -30,7 +30,11 @@ def line_notes(sheet: Sheet) -> list[str]:
 
 
 def unprotected_notes(rows: Sequence[SheetRow], pattern: Mapping[str, Any]) -> list[str]:
-    """Return a warning for the valid rows whose machines have no program or trigger to give the host back."""
+    """Return a warning for the valid rows whose machines have no program or trigger to give the host back.
+
+    `pattern` is the machine that `5spot init` copies for each row. If it has a program or a trigger, all rows
+    have one.
+    """
     lines = [row.line for row in rows if not program_entries(row.cells.get("programs", ""))]
     if not lines or agent_note(pattern):
         return []
@@ -44,7 +48,8 @@ def replacement_notes(
 ) -> list[str]:
     """Return a warning for each column whose valid cells replace a value that the user has asked for.
 
-    `options` maps a column to the option that gave the pattern its value, such as `--like`.
+    `pattern` is the machine that `5spot init` copies for each row. `options` maps a column to the option that
+    gave this machine its value, such as `--like`.
     """
     notes = []
     for name, option in options.items():
@@ -92,6 +97,7 @@ def _with_cases(topic: str, cases: Sequence[str]) -> str:
 
 
 def _renamed(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
+    """Yield topic and example of a note for each cell that was changed to make a valid Kubernetes name."""
     for column in ("name", "namespace", "ssh_secret"):
         for row in rows:
             if (cell := row.cells.get(column)) and (name := as_name(cell)) != cell:
@@ -101,6 +107,11 @@ def _renamed(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
 
 
 def _labels(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield topic and example of a note for each label of a sheet that may not be what its author expects.
+
+    That is a renamed key or value, an empty cell, a placeholder such as `TBD`, a value that the column
+    `labels` replaces, or two values that differ only in case. A selector with `-l` could miss these machines.
+    """
     for name in label_columns:
         if label_key(name) != name:
             yield "label keys renamed", f"{shown(name)} to {label_key(name)}"
@@ -145,6 +156,11 @@ def _doubtful(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterato
 
 
 def _programs(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
+    """Yield topic and example of a warning for each entry in the column `programs` that may be no program.
+
+    That is a word such as `yes` or `TBD`, or a list without separators. The owner's real programs would then
+    not take the host back.
+    """
     for row in rows:
         for entry in program_entries(row.cells.get("programs", "")):
             if is_placeholder(entry) or entry.lower() in _ANSWERS:

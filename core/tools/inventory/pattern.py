@@ -70,7 +70,10 @@ class FleetPattern:
 
 
 def _settings(machine: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the values of a machine's spec by their paths, without those that name its host."""
+    """Return the values of a machine's spec by their paths, without those that name its host.
+
+    `5spot init` compares these to find the settings in which the machines of a template file differ.
+    """
     spec = full_spec(machine)
     host = value_at(machine, *HOST.split(".")) or {}
     return {f"spec.{key}": it for key, it in spec.items() if key not in ("infrastructureSpec", "node")} | {
@@ -79,7 +82,7 @@ def _settings(machine: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def default_pattern(cluster: str | None, timezone: str) -> FleetPattern:
-    """Return the built-in pattern: a machine that is lent from 19:00 to 07:00, and at weekends.
+    """Return the built-in template of `5spot init`: a machine lent from 19:00 to 07:00 and at weekends.
 
     The machine joins `cluster` through k0smotron. Without a cluster, it lends a plain Node.
     """
@@ -121,7 +124,7 @@ def default_pattern(cluster: str | None, timezone: str) -> FleetPattern:
 
 
 def with_schedule_name(pattern: FleetPattern, name: str) -> FleetPattern:
-    """Return the pattern with another name for the schedule that its machine follows.
+    """Return the template of `5spot init` with its machine's schedule renamed, as `--schedule` asks.
 
     Raises:
         FivespotError: a member of that schedule has this kind and name.
@@ -142,9 +145,10 @@ def with_schedule_name(pattern: FleetPattern, name: str) -> FleetPattern:
 def pattern_in(
     documents: Sequence[Mapping[str, Any]], fleet: Fleet, file: str, *, for_nodes: bool | None
 ) -> FleetPattern:
-    """Return the pattern in valid documents: their first machine, with the providers that they have for it.
+    """Return the template for `5spot init --like FILE`: the file's first machine, with its providers there.
 
-    `for_nodes` says whether the copies lend plain Nodes. It is None if the options allow both ways.
+    `documents` are the file's valid documents, and `fleet` is the fleet that was read from them. `for_nodes`
+    says whether the copies lend plain Nodes. It is None if the options allow both ways.
 
     Raises:
         FivespotError: there is no machine, or it lacks what the copies replace: its Node, or its address.
@@ -185,7 +189,7 @@ def pattern_in(
 
 
 def without_state(pattern: FleetPattern) -> tuple[FleetPattern, list[str]]:
-    """Remove the fields that hold one host's present state, such as `killSwitch`, from the pattern.
+    """Remove one host's present state, such as `killSwitch`, from the machine that `5spot init` copies.
 
     Return the new pattern, and the paths of the removed fields that did not have their default. A field with
     its default is removed too: an apply of `killSwitch: false` would undo a kill switch.
@@ -202,7 +206,7 @@ def without_state(pattern: FleetPattern) -> tuple[FleetPattern, list[str]]:
 
 
 def for_cluster(pattern: FleetPattern, cluster: str) -> FleetPattern:
-    """Return the pattern with `clusterName` set to `cluster`.
+    """Return the template of `5spot init` with its machine's `clusterName` set to `cluster`.
 
     If that changes the name, `kubeconfigSecretRef` is removed: with the old kubeconfig, the controller would
     look for the Nodes in the old cluster.
@@ -214,7 +218,10 @@ def for_cluster(pattern: FleetPattern, cluster: str) -> FleetPattern:
 
 
 def dropped_annotations(body: Mapping[str, Any]) -> set[str]:
-    """Return the keys of the annotations that an object's copies lack, except kubectl's last-applied."""
+    """Return the annotation keys that `5spot init` does not copy from an object, for a note to the user.
+
+    kubectl's last-applied annotation is not worth a note, and is left out.
+    """
     copied = _manifest(body)["metadata"].get("annotations", ())
     return set(body["metadata"].get("annotations") or ()) - {LAST_APPLIED, *copied}
 

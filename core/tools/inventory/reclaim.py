@@ -29,7 +29,10 @@ def duration_text(span: timedelta) -> str:
 
 
 def rejoin_field(text: str) -> dict[str, str]:
-    """Return the field of `spec.reclaim` for `next-window` or a duration. Raise InvalidSpec otherwise."""
+    """Turn `--rejoin` into the field of `spec.reclaim` that ends a hold: `rejoin` or `rejoinAfter`.
+
+    The text is `next-window` or a duration. Raise InvalidSpec otherwise.
+    """
     if text in (_NEXT_WINDOW, Rejoin.NEXT_WINDOW.value):
         return {"rejoin": Rejoin.NEXT_WINDOW.value}
     try:
@@ -53,7 +56,7 @@ def with_reclaim(machine: Mapping[str, Any], fields: Mapping[str, Any]) -> dict[
 
 
 def waits_for_owner(machine: Mapping[str, Any]) -> bool:
-    """Whether the machine has `awayFor`."""
+    """Whether the manifest has `spec.reclaim.awayFor`, so that its Node opens only when the owner is away."""
     return AWAY_FOR.field in _reclaim(machine)
 
 

@@ -58,7 +58,11 @@ def _merged(present: object, sizes: Mapping[str, str]) -> str:
 
 
 def _with_key(body: Any, path: str, sizes: Mapping[str, str]) -> Any:
-    """Return the mapping of kubelet flags at `path`, with the reservation; None if it is no mapping."""
+    """Return the mapping of kubelet flags at `path`, with the reservation; None if it is no mapping.
+
+    A KubeadmConfig of v1beta1 has its flags as a mapping. `sizes` has the quantity of each resource to
+    reserve for the owner.
+    """
     for key in path.split("."):
         if not isinstance(body := body.get(key) or {}, Mapping):
             return None
@@ -66,9 +70,10 @@ def _with_key(body: Any, path: str, sizes: Mapping[str, str]) -> Any:
 
 
 def _with_entry(kind: str, entries: list[Any], sizes: Mapping[str, str]) -> list[Any] | None:
-    """Return the list of kubelet flags with the reservation added; None if that cannot be done safely.
+    """Return the list of kubelet flags with `sizes` in `--system-reserved`; None if that is not safe.
 
-    If the flag is repeated, only the last one counts, so that one is changed.
+    `kind` is the bootstrap kind, which decides how a flag is written. If the flag is repeated, only the last
+    one counts, so that one is changed.
     """
     for index, entry in reversed(list(enumerate(entries))):
         changed: object

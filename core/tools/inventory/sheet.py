@@ -94,6 +94,7 @@ class _Record:
 
     @property
     def later_lines(self) -> range:
+        """The numbers of the row's further lines, which it has if a quoted cell has line breaks."""
         return range(self.line + 1, self.line + len(self.texts))
 
 
@@ -114,9 +115,11 @@ def read_sheet(
     used: Collection[str],
     kind: SheetKind = CLUSTER_API_SHEET,
 ) -> Sheet:
-    """Return the rows below the header, which is the first row with the required columns.
+    """Parse a CSV file of hosts for `5spot init`: return its rows, and the lines that were left out.
 
-    `mapped` has the heading that the user chose for a column. Both are spelt as by `column_name`.
+    The header is the first row with the required columns of `kind`. Titles above it, repeated headers and
+    rows that are commented out give no host. `mapped` has the heading that the user chose for a column; both
+    are spelt as by `column_name`. `used` are the columns that the caller will read.
 
     Raises:
         BadSheet: there is no such header or a second one, it has a `used` column twice, a quote joins
@@ -176,7 +179,8 @@ def read_sheet(
 def _places(header: Sequence[str], sources: Mapping[str, str]) -> dict[str, int]:
     """Return the index of each column by its name.
 
-    A column whose name another one has taken is called like `owner (column 4)`.
+    A column whose name another one has taken is called like `owner (column 4)`. `sources` has the heading
+    under which each known column was found, such as `hostname` for `name`.
     """
     places = {name or f"column_{index + 1}": index for index, name in enumerate(header)}
     places |= {column: header.index(heading) for column, heading in sources.items()}
@@ -206,7 +210,8 @@ def _stray_quote(record: _Record, delimiter: str, width: int, is_host: _RowTest,
     """Return an error message if two stray quotes, such as ditto marks, have joined rows or cells; else "".
 
     Such a file is valid CSV, so the parser reports nothing. Rows count as joined if several lines of the
-    record look like rows without the quotes.
+    record look like rows without the quotes. `width` is the number of columns, and `is_host` tests one line.
+    `is_no_host` says that the record is the header or a comment; its first line then counts as a row.
     """
     if record.later_lines:
         is_ditto = re.search(f'(^|[{delimiter}]) *" *([{delimiter}]|$)', record.texts[0]) is not None
@@ -222,9 +227,17 @@ def _stray_quote(record: _Record, delimiter: str, width: int, is_host: _RowTest,
 
 
 def _row_test(places: Mapping[str, int], width: int, kind: SheetKind) -> _RowTest:
-    """Return the test whether the cells of one line look like the row of a host."""
+    """Return the test whether the cells of one line look like the row of a host.
+
+    It serves to find rows that a stray quote has joined. `places` has the index of each column, and `width`
+    is their number.
+    """
 
     def has_address(cells: Sequence[str], *, is_ditto: bool) -> bool:
+        """Whether a line has a plausible address in the address column, and so looks like a host's row.
+
+        `is_ditto` says that a lone quote began the cell, so that weaker evidence is enough.
+        """
         try:
             host = COLUMNS["address"].read(cells[places["address"]].strip(' "\n'))
         except (IndexError, ValueError):
@@ -233,6 +246,10 @@ def _row_test(places: Mapping[str, int], width: int, kind: SheetKind) -> _RowTes
         return host.count(".") > 1 or ":" in host or (is_ditto and ("." in host or len(cells) >= width))
 
     def has_name(cells: Sequence[str], *, is_ditto: bool) -> bool:
+        """Whether a line has a Node's name in the name column, and so looks like a host's row.
+
+        The line must also have all columns, unless a lone quote began the cell (`is_ditto`).
+        """
         name = "".join(cells[places["name"] : places["name"] + 1]).strip(' "\n')
         return _NODE_NAME.fullmatch(name) is not None and (is_ditto or len(cells) >= width)
 
@@ -246,7 +263,11 @@ def _is_header(
     mapped: Mapping[str, str],
     kind: SheetKind,
 ) -> bool:
-    """Whether a record is a header. One cell such as `Node` in another column is only a value."""
+    """Whether a row, whose normalised cells are `headings`, is a header and not a host.
+
+    `first` is the sheet's first header, and `places` has the index of each column. `mapped` has the headings
+    that the user chose. One cell such as `Node` in another column is only a value.
+    """
     if _missing(headings, mapped, kind):
         return False
     found = {headings.index(it) for it in _sources(headings, mapped, kind).values()}
@@ -258,7 +279,7 @@ def _headings(record: _Record) -> list[str]:
 
 
 def _missing(header: Collection[str], mapped: Mapping[str, str], kind: SheetKind) -> list[str]:
-    """Return the required and the mapped columns that a header lacks."""
+    """Return the columns that a header lacks, of those that are required or that `--column` has `mapped`."""
     return [column for column, name in _sources(header, mapped, kind).items() if name not in header]
 
 
@@ -271,7 +292,11 @@ def _decoded(cell: str) -> str:
 
 
 def _sources(header: Collection[str], mapped: Mapping[str, str], kind: SheetKind) -> dict[str, str]:
-    """Return the heading of each required and each mapped column. The header may lack it."""
+    """Return the heading under which to read each required column, and each that `--column` has `mapped`.
+
+    Exports have their own headings, such as `hostname` for `name`; the best one in the header is taken. The
+    header may lack a returned heading.
+    """
     sources = {}
     for column, known in kind.required.items():
         # In a report of Snipe-IT, Address is a street.
@@ -282,7 +307,11 @@ def _sources(header: Collection[str], mapped: Mapping[str, str], kind: SheetKind
 
 
 def _find_header(lines: list[str], file: str, mapped: Mapping[str, str], kind: SheetKind) -> tuple[int, str]:
-    """Return the number of lines above the header, and its delimiter."""
+    """Return the number of lines above the CSV header, and its delimiter.
+
+    The header is the first line that has all required and `mapped` columns with one of the usual delimiters.
+    Without one, raise BadSheet, which shows the cells of the closest line.
+    """
     top = lines[:_HEADER_WITHIN]
     candidates: list[tuple[list[str], list[str]]] = []
     for number in range(len(top)):
@@ -312,7 +341,10 @@ def _find_header(lines: list[str], file: str, mapped: Mapping[str, str], kind: S
 
 
 def _records(lines: list[str], skipped: int, delimiter: str, file: str) -> Iterator[_Record]:
-    """Yield each row with a value."""
+    """Parse the CSV after the first `skipped` lines, and yield each row that is not blank, with its line.
+
+    Raise BadSheet if the CSV is malformed, as with a quote that is not closed.
+    """
     padding = re.compile(f'" ++(?=[{delimiter}]|$)')
     unpadded = (padding.sub('"', text) for text in lines[skipped:])
     # Without `strict`, a quote that is not closed would swallow all later rows.

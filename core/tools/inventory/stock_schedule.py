@@ -39,10 +39,11 @@ class StockSchedule:
 def with_stored_schedule(
     wanted: Output, stock: StockSchedule, stored: Sequence[Manifest], updated: Sequence[Manifest] = ()
 ) -> Output:
-    """Return the manifests with the cluster's schedule in place of a stock schedule of the same name.
+    """Keep the built-in (stock) schedule of `5spot init` from replacing the cluster's one of the same name.
 
-    A TimeBasedSpotSchedule is copied, because Flux would delete it if only an earlier output had it.
-    A new fleet in another time zone gets a schedule of its own. It would otherwise be lent by day.
+    Return the manifests with the cluster's schedule in its place, and a note that says so. A
+    TimeBasedSpotSchedule is copied, because Flux would delete it if only an earlier output had it. A new
+    fleet in another time zone gets a schedule of its own. It would otherwise be lent by day.
 
     Args:
         wanted: the stock schedule and its machines, in one namespace.
@@ -72,7 +73,11 @@ def with_stored_schedule(
 
 
 def _renamed(wanted: Output, stock: StockSchedule, stored: Sequence[Manifest], other_zone: str) -> Output:
-    """Return the manifests with the time zone in the name of their schedule."""
+    """Return the manifests with the time zone in the name of their schedule, and a note that says why.
+
+    The cluster has a schedule of the usual name in `other_zone`, which would lend the new hosts at the wrong
+    hours. The new name is checked against the `stored` objects, too.
+    """
     (schedule,) = wanted.providers
     usual = schedule["metadata"]["name"]
     name = f"{usual}-{as_name(_zone(schedule).replace('+', '-plus-'))}"
@@ -89,7 +94,8 @@ def _other_kind(name: str, namesakes: Sequence[Manifest], stored: Sequence[Manif
     """Return a reference to the stored schedule `name` if it is no TimeBasedSpotSchedule; else None.
 
     If the first stored machine that follows a schedule of that name has another kind, its reference is
-    returned. That may be a third party's kind.
+    returned. That may be a third party's kind. `namesakes` are the stored providers of that name.
+    `5spot init --schedule NAME` then follows that schedule, and creates none.
     """
     references = (value_at(it, "spec", "schedule") or {} for it in stored if it["kind"] == MACHINE_KIND)
     followed = next((it for it in references if it.get("name") == name), None)
@@ -114,6 +120,7 @@ def namesake_warnings(machines: Sequence[Manifest], stored: Sequence[Manifest]) 
 
 
 def _following(wanted: Output, reference: Manifest) -> list[Manifest]:
+    """Return the wanted machines with `spec.schedule` set to `reference`."""
     return [with_value(it, "spec.schedule", dict(reference)) for it in wanted.machines]
 
 

@@ -18,17 +18,23 @@ _KUBELET_FLAG: Final = "register-with-taints"
 
 
 def is_tainted(machine: Mapping[str, Any]) -> bool:
-    """Return whether `nodeTaints` of a valid manifest has the taint."""
+    """Return whether `nodeTaints` of a valid manifest has the taint that marks a Node as lent."""
     return has_taint(machine["spec"].get("nodeTaints"), LENT, LENT_VALUE)
 
 
 def is_registered(machine: Mapping[str, Any]) -> bool:
-    """Return whether the kubelet of a valid manifest registers with the taint."""
+    """Return whether the bootstrap spec makes the kubelet register with the taint that marks a lent Node.
+
+    Otherwise a pod may be scheduled before the controller sets that taint.
+    """
     return has_taint(machine["spec"].get("bootstrapSpec"), LENT, LENT_VALUE)
 
 
 def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Return a valid manifest with the taint in `nodeTaints`, and for the kubelet if its place is known.
+    """Return a valid manifest with the taint of `5spot init --taint`, which marks a Node as lent.
+
+    Only pods that tolerate it run there. It is added to `nodeTaints`, and to the kubelet's own taints if
+    their place in the bootstrap spec is known.
 
     Raises:
         FivespotError: the manifest has the taint with another value. A Node cannot have both.
@@ -56,7 +62,7 @@ def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
 
 
 def taint_notes(machine: Mapping[str, Any]) -> list[str]:
-    """Return what the taint of a manifest, or its lack, means for pods."""
+    """Return the notes of `5spot init` on which pods may run on the hosts, with or without `--taint`."""
     if not is_tainted(machine) and not is_registered(machine):
         return ["any pod may run on these hosts; add --taint to admit only pods that ask for lent hosts"]
     notes = [
@@ -77,7 +83,7 @@ def taint_notes(machine: Mapping[str, Any]) -> list[str]:
 
 
 def _k0s_arguments(arguments: list[Any]) -> list[Any]:
-    """Return the arguments of a k0s worker with the taint added, to an existing flag's list if possible.
+    """Return a k0s worker's arguments with the taint of a lent Node, in an existing flag's list if possible.
 
     The kubelet's `--register-with-taints` is tried first, because it replaces `--taints` of k0s.
     """

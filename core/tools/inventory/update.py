@@ -69,6 +69,10 @@ def update(
 
 
 def _in_namespace(manifests: Sequence[Manifest], existing: Existing, stock: StockSchedule | None) -> Output:
+    """Return the output of `5spot init` for one namespace, with warnings of what its apply changes there.
+
+    `stock` is set if the schedule is the built-in one. That never replaces a schedule of the cluster.
+    """
     wanted = Output(
         providers=[it for it in manifests if it["kind"] != MACHINE_KIND],
         machines=[it for it in manifests if it["kind"] == MACHINE_KIND],
@@ -80,7 +84,10 @@ def _in_namespace(manifests: Sequence[Manifest], existing: Existing, stock: Stoc
 
 
 def _effects(wanted: Output, existing: Existing) -> Iterator[str]:
-    """Yield what an apply does to the objects of the cluster."""
+    """Yield a warning for each way in which an apply of the output would affect the cluster's objects.
+
+    It may replace fields, change the schedule of stored machines, or give a host a second machine.
+    """
     printed = {key_of(it): it for it in (*wanted.providers, *wanted.machines)}
     stored = {key_of(it): it for it in existing.here}
     both = [key for key in printed if key in stored]
@@ -119,4 +126,5 @@ def _named(objects: Sequence[Manifest]) -> str:
 
 
 def _place(body: Manifest) -> tuple[str | None, Key]:
+    """Return namespace, kind and name, which identify a manifest across namespaces."""
     return body["metadata"].get("namespace"), key_of(body)

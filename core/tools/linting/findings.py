@@ -52,6 +52,7 @@ class Level(TextEnum):
 
     # By severity. The order of the texts would put a warning above an error.
     def __lt__(self, other: str) -> bool:
+        """Whether this level is less severe than `other`. The order is note, warning, error."""
         return _ORDER.index(self) > _ORDER.index(Level(other))
 
     def __gt__(self, other: str) -> bool:
@@ -156,6 +157,7 @@ def _error(problem: Problem) -> Finding:
 def _advice(
     of: Machine | Provider, field: str, value: Any, text: str, level: Level = Level.WARNING
 ) -> Finding:
+    """Return a finding of `lint` about one field of a machine or provider, with its file and line."""
     label = of.label if isinstance(of, Provider) else f"ScheduledMachine {of.key}"
     file = of.origin.file
     line = of.origin.line_of(field)
@@ -163,6 +165,10 @@ def _advice(
 
 
 def _schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
+    """Yield the findings about schedules: no time zone, a calendar that ends, and doubtful hours or dates.
+
+    `at` is the present. Without it, nothing is checked that depends on the date.
+    """
     for provider in fleet.providers:
         if provider.kind in SCHEDULE_KINDS:
             if provider.body["spec"].get("timezone") is None:
@@ -178,7 +184,11 @@ def _schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
 
 
 def _ending(provider: Provider, at: datetime) -> Finding | None:
-    """Return the finding about a calendar that has ended, or ends soon."""
+    """Return the finding about a schedule whose calendar or holidays have run out by `at`, or soon will.
+
+    After that day, the schedule is never active, or knows no holidays. Return None if there is nothing to
+    report.
+    """
     field = "spec.holidays"
     level = Level.NOTE
     text = None
@@ -192,6 +202,7 @@ def _ending(provider: Provider, at: datetime) -> Finding | None:
 
 
 def _queries(fleet: Fleet) -> Iterator[Finding]:
+    """Yield a warning for each Prometheus query that answers wrongly because a comparison lacks `bool`."""
     for provider in fleet.providers:
         if provider.kind == PROMETHEUS.name:
             spec = provider.body["spec"]
@@ -200,11 +211,13 @@ def _queries(fleet: Fleet) -> Iterator[Finding]:
 
 
 def _composites(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
+    """Yield a warning for each composite schedule that never has an answer, or has a short gap after `at`."""
     for provider, field, text in composite_pitfalls(fleet, providers, at):
         yield _advice(provider, field, None, text)
 
 
 def _programs(fleet: Fleet) -> Iterator[Finding]:
+    """Yield the findings about `killIfCommands`: likely mistakes, and entries that match system services."""
     for machine in fleet.machines:
         if machine.view.spec is not None and (entries := machine.view.spec.kill_if_commands):
             for index, text in mistakes(entries):
@@ -222,6 +235,7 @@ def _references(fleet: Fleet) -> Iterator[Finding]:
 
     @functools.cache
     def missing(key: tuple[str, str, str]) -> str | None:
+        """Return the warning for a provider that the files lack; None if they have it, even invalid."""
         kind, namespace, name = key
         # The label of a problem has no namespace if its document has none.
         is_refused = f"{kind} {namespace}/{name}" in refused or f"{kind} {name}" in refused
@@ -244,7 +258,7 @@ def _references(fleet: Fleet) -> Iterator[Finding]:
 
 
 def _hosts(fleet: Fleet) -> Iterator[Finding]:
-    """Find machines that share a host."""
+    """Yield a warning for each machine that names the same Node or address as another one."""
     users: dict[tuple[str, str], list[Machine]] = {}
     for machine in fleet.machines:
         view = machine.view
@@ -268,6 +282,11 @@ def _hosts(fleet: Fleet) -> Iterator[Finding]:
 
 
 def _embedded(fleet: Fleet) -> Iterator[Finding]:
+    """Yield the findings about how a host is set up, and whether that protects its owner.
+
+    They cover the bootstrap and infrastructure specs, the kubelet's taints, and the owner's share of memory
+    and CPU.
+    """
     for machine in fleet.machines:
         if (spec := machine.view.spec) is None:
             continue
@@ -283,6 +302,7 @@ def _embedded(fleet: Fleet) -> Iterator[Finding]:
 
 
 def _timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
+    """Yield a finding for each `spec.notice` or `spec.reclaim.rejoin` that does not fit the schedule."""
     for machine, field, value, text in timing_pitfalls(fleet, providers, at):
         # With `awayFor`, the usual holds end without `rejoin`.
         is_rare = field == "spec.reclaim.rejoin" and machine.view.intent.away_for is not None
@@ -304,6 +324,10 @@ def _overrides(fleet: Fleet) -> Iterator[Finding]:
 
 
 def _switches(fleet: Fleet) -> Iterator[Finding]:
+    """Yield a note for each `killSwitch` or `enabled` that a manifest sets to its default.
+
+    Each apply of such a manifest would undo what a person has set in an emergency.
+    """
     for machine in fleet.machines:
         for field in machine.idle_switches:
             yield _advice(machine, f"spec.{field}", SWITCHES[field], switch_advice(field), Level.NOTE)
@@ -331,6 +355,7 @@ def _missing(key: tuple[str, str, str], providers: Iterable[tuple[str, str, str]
 
 
 def _abstains(provider: Provider) -> bool:
+    """Whether this is a manual schedule that gives no answer at all after its `until`."""
     return provider.kind == MANUAL.name and (provider.body.get("spec") or {}).get("then") == "Abstain"
 
 

@@ -18,10 +18,15 @@ from fivespot.core.tools.simulation.schedules import Providers
 def unknown_hours(
     fleet: Fleet, providers: Providers, at: datetime | None
 ) -> Iterator[tuple[Machine, str, str]]:
-    """Yield machine, `spec.notice` and advice wherever the label `hours-left` can be missing or too high."""
+    """Yield machine, `spec.notice` and advice wherever the label `hours-left` can be missing or too high.
+
+    With `spec.notice`, that label of the Node tells pods how long the loan still lasts. A query, or a third
+    party's provider, may announce no end.
+    """
 
     @functools.cache
     def advice(namespace: str, reference: ScheduleReference) -> str | None:
+        """Return why this provider makes the label `hours-left` unreliable; None if it does not."""
         return _advice(reference, providers.members(namespace), at)
 
     for machine in fleet.machines:
@@ -34,8 +39,15 @@ def unknown_hours(
 
 
 def _advice(top: ScheduleReference, members: Members, at: datetime | None) -> str | None:
+    """Return why the Node's label `hours-left` is unreliable under the provider `top`; else None.
+
+    The label needs a known end of the loan. A Prometheus query among the provider's members announces none,
+    and a third party's kind may not. `members` looks up providers, and `at` is the present.
+    """
+
     @functools.cache
     def below(reference: ScheduleReference) -> frozenset[ScheduleReference]:
+        """Return the provider together with all its direct and indirect members."""
         logic = members.logic(reference)
         return frozenset({reference}).union(*map(below, logic.references if logic else ()))
 

@@ -25,10 +25,12 @@ def as_lines(findings: Sequence[Finding], *, piped: bool) -> Iterator[str]:
 
 
 def _what(finding: Finding) -> tuple[Level, str, str]:
+    """Return the key by which findings about different objects count as repeats."""
     return finding.level, finding.field, finding.text
 
 
 def _others(first: Finding, others: Sequence[Finding]) -> str:
+    """Return the line that stands for the repeats of a printed finding: their number, and some examples."""
     has_own = any(shown(each.value) != shown(first.value) for each in others)
     count = f"the same {counted(len(others), 'more time')}"
     if has_own:

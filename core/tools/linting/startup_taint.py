@@ -26,7 +26,11 @@ _ENTRIES: Final = {
 
 
 def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
-    """Yield a pitfall if the machine has `requireAgent`, but its bootstrap spec lacks the start-up taint."""
+    """Yield a pitfall if the machine has `requireAgent`, but its bootstrap spec lacks the start-up taint.
+
+    That taint keeps pods off a new Node until the node agent runs. If only the controller set it, the
+    scheduler could place pods first.
+    """
     bootstrap = spec.bootstrap_spec.spec
     kind = spec.bootstrap_spec.kind
     if spec.reclaim is not None and spec.reclaim.require_agent and not has_taint(bootstrap, AGENT_TAINT):

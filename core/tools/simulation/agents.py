@@ -34,7 +34,10 @@ class SimulatedOwner:
     left_at: datetime | None = None
 
     def with_presence(self, presence: int, now: datetime, *, present: bool) -> "SimulatedOwner":
-        """Return the owner after the presence with this id has begun or ended. The call is idempotent."""
+        """Return the owner after a scripted visit to the desk has begun or ended. The call is idempotent.
+
+        `presence` is the id of the visit, since visits may overlap.
+        """
         if present == (presence in self.presences):
             return self
         if present:
@@ -76,7 +79,11 @@ def agent_writes(
 
 
 def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwner, now: datetime) -> str:
-    """Return why an agent requests its machine back now; empty if it does not."""
+    """Return why an agent requests its machine back now; empty if it does not.
+
+    The simulated owner takes the host back by being present. The reason names the trigger that the agent's
+    `config` watches for. A closed Node needs no request, unless it has pods that can be stopped.
+    """
     rests = is_closed(node) and keys.HAS_PODS.on(node) is not ClosedPods.STOPPABLE
     if not owner.presences or rests or RECLAIM_REQUESTED in node.annotations:
         return ""

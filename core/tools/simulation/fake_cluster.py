@@ -71,7 +71,11 @@ class FakeCluster:
     created: int = attrs.field(default=0, eq=False)
 
     def observe(self, provider: Known[ProviderView], same_host: str = "") -> Observation:
-        """Return everything about the machine, read at one instant."""
+        """Return everything about the machine, read at one instant.
+
+        The caller supplies what lies outside this in-memory cluster: the machine's provider, and in
+        `same_host` `namespace/name` of another machine with its host.
+        """
         return Observation(
             machine=self.machine,
             provider=provider,
@@ -88,7 +92,10 @@ class FakeCluster:
         )
 
     def perform(self, action: act.Action, now: datetime) -> bool:
-        """Perform one action. Return whether anything changed."""
+        """Apply an action to the in-memory objects as an API server would. Return whether anything changed.
+
+        The simulated node agent then reacts at once, if the action concerns it.
+        """
         before = _objects(self)
         match action:
             case act.AddFinalizer() | act.RemoveFinalizer():
@@ -120,6 +127,7 @@ class FakeCluster:
         return _objects(self) != before
 
     def _finalizer(self, *, add: bool) -> None:
+        """Add or remove our finalizer. A machine that is being deleted is gone with its last finalizer."""
         meta = self.machine.metadata
         kept = tuple(name for name in meta.finalizers if name != FINALIZER)
         finalizers = (*kept, FINALIZER) if add else kept
@@ -127,6 +135,7 @@ class FakeCluster:
         self.gone = meta.deleting and not finalizers
 
     def _create(self, action: act.Create, now: datetime) -> None:
+        """Create the Machine, the bootstrap object or the infrastructure object, unless it exists."""
         # Number the creations, so that every object has a new uid and version, as on an API server.
         self.created += 1
         meta = {
@@ -141,6 +150,7 @@ class FakeCluster:
             setattr(self, _FIELDS[action.role], read(document))
 
     def _delete(self, action: act.Delete, now: datetime) -> None:
+        """Delete an object if its uid matches. A Machine is only marked, until Cluster API's `remove`."""
         found = getattr(self, _FIELDS[action.role])
         if found is None or found.metadata.uid != action.target.uid:
             return
@@ -151,12 +161,14 @@ class FakeCluster:
         setattr(self, _FIELDS[action.role], going)
 
     def _patch_machine(self, labels: Mapping[str, str | None], annotations: Mapping[str, str | None]) -> None:
+        """Merge labels and annotations into Cluster API's Machine, if it exists. None removes a key."""
         if self.capi is not None:
             labelled = _merged(self.capi.metadata.labels, labels)
             annotated = _merged(self.capi.metadata.annotations, annotations)
             self.capi = _with_metadata(self.capi, labels=labelled, annotations=annotated)
 
     def _adopt(self, action: act.AdoptOwner) -> None:
+        """Give an object's owner reference this machine's uid; with `undo`, remove that reference."""
         machine = self.machine.metadata
         found = getattr(self, _FIELDS[action.role])
         if found is not None:
@@ -168,6 +180,10 @@ class FakeCluster:
             setattr(self, _FIELDS[action.role], _with_metadata(found, owners=owners))
 
     def _on_node(self, action: act.Action) -> None:
+        """Apply an action to the simulated Node or its agent's configuration.
+
+        Any other action is ignored, and so is each action while there is no Node.
+        """
         if self.node is None:
             return
         annotations = self.node.annotations
@@ -218,7 +234,7 @@ class FakeCluster:
         )
 
     def run_agent(self, now: datetime) -> None:
-        """Write what a healthy node agent would."""
+        """Write on the Node the heartbeat or the reclaim request that a healthy agent would write."""
         node = self.node
         config = self.agent_config
         if node and config and (written := agent_writes(config, node, self.owner, now)):
@@ -227,7 +243,10 @@ class FakeCluster:
     # What Cluster API and its providers do; `world.py` calls these when they are due
 
     def provision(self, uid: str) -> None:
-        """Finish the host's setup: the Machine owns its dependents, and its Node is not Ready yet."""
+        """Act as Cluster API when a host is set up: the Machine owns its dependents, and a Node appears.
+
+        The Node is not Ready yet. Nothing happens if the Machine with this `uid` is gone or being deleted.
+        """
         if self.capi is None or self.capi.metadata.uid != uid or self.capi.metadata.deleting:
             return
         name = self.machine.metadata.name
@@ -251,20 +270,23 @@ class FakeCluster:
         )
 
     def join(self, uid: str) -> None:
-        """Make the Node Ready."""
+        """Make the simulated Node Ready and its Machine Running, if that Machine has this `uid`."""
         if self.node is not None and self.node.uid == f"node-{uid}" and self.capi is not None:
             self.node = attrs.evolve(self.node, ready=True)
             self.capi = attrs.evolve(self.capi, phase="Running")
 
     def remove(self, uid: str) -> None:
-        """Stop the host: remove Machine, dependents and Node."""
+        """Act as Cluster API after a deletion: remove the Machine `uid`, its dependents and its Node."""
         if self.capi is not None and self.capi.metadata.uid == uid:
             self.capi = self.bootstrap = self.infrastructure = self.node = None
             self.pods = ()
 
 
 def cluster_from_status(machine: MachineView, cluster: ClusterView | None, now: datetime) -> FakeCluster:
-    """Return the cluster of a machine as its stored status describes it."""
+    """Return the in-memory objects with which a machine's simulation starts, as its stored status says.
+
+    If the status names a Machine or a Node, they are created, so that a lent host begins as lent.
+    """
     fake = FakeCluster(machine=machine, cluster=Present(cluster or ClusterView()))
     status = machine.status
     spec = machine.spec
@@ -295,10 +317,12 @@ def _with_metadata(view: V, **changes: Any) -> V:
 
 
 def _known(value: Any) -> Any:
+    """Return an object as a part of an observation: Present, or for None, Absent as after a live read."""
     return Present(value) if value is not None else _LIVE
 
 
 def _merged(found: Mapping[str, str], changes: Mapping[str, str | None]) -> dict[str, str]:
+    """Return labels or annotations after a merge patch, in which None removes a key."""
     merged = {key: value for key, value in found.items() if key not in changes}
     return merged | {key: value for key, value in changes.items() if value is not None}
 

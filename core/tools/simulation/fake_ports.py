@@ -23,9 +23,10 @@ T = TypeVar("T")
 
 
 def complete(step: Coroutine[Any, Any, T]) -> T:
-    """Run a coroutine of a Reconciler on these ports without an event loop, and return its result.
+    """Run a coroutine of the reconciler without an event loop, and return its result.
 
-    Raise RuntimeError if the coroutine suspends.
+    The simulation's in-memory ports never wait, so one step finishes it. Raise RuntimeError if the coroutine
+    suspends.
     """
     try:
         step.send(None)
@@ -55,7 +56,7 @@ class FakePorts:
     performed: list[Action] = attrs.field(factory=list)
 
     def reconciler(self, policy: Policy) -> Reconciler:
-        """Return the controller's reconcile on these ports, without caps and metrics."""
+        """Return the production Reconciler on these ports, without concurrency caps and metrics."""
         return Reconciler(
             observer=self,
             performer=self,
@@ -77,12 +78,15 @@ class FakePorts:
         return when if isinstance(when, datetime) else later(self.origin, timedelta(seconds=when))
 
     def follow(self, machine: MachineView, memory: Memory) -> bool:
+        """Return False, for "no watch is still syncing": the in-memory cluster needs no watches."""
         return False
 
     def observe(self, machine: MachineView, memory: Memory) -> Observation:
+        """Return the machine's simulated objects, and which other machine has its host."""
         return self.fake.observe(self.provider, self.hosts.other(machine.metadata.key))
 
     async def confirm(self, obs: Observation, parts: Sequence[Part]) -> Observation:
+        """Return the observation with these parts marked as read live, which the reconciler asks for."""
         return confirmed(obs, {part: self.read(obs, part) for part in parts})
 
     def read(self, obs: Observation, part: Part) -> Known[Any]:
@@ -96,6 +100,7 @@ class FakePorts:
         return seen or Absent(live=True)
 
     async def perform(self, machine: MachineView, groups: tuple[Group, ...]) -> Outcome:
+        """Perform a decision's groups of actions in order, on the in-memory cluster."""
         outcome = Outcome()
         for group in groups:
             if not outcome.add(group, [self.attempt(action, outcome) for action in group.actions]):
@@ -109,9 +114,14 @@ class FakePorts:
         return None
 
     def next_report(self, view: MachineView, now: float) -> float:
+        """Return the earliest time for a status write: `now`, since no other program overwrites it here."""
         return now
 
     async def write(self, view: MachineView, decision: Decision, memory: Memory) -> bool:
+        """Store the decision's status on the simulated machine, and keep the decision for the history.
+
+        Return False if the machine is gone.
+        """
         if not self.fake.gone:
             self.fake.machine = attrs.evolve(self.fake.machine, status=decision.status)
             self.stored.append(decision)

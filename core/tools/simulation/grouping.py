@@ -99,7 +99,11 @@ def is_one_reclaim(events: Sequence[ScriptEvent]) -> bool:
 
 
 def filled(text: str, words: Mapping[str, str]) -> str:
-    """Replace the placeholders in a text about a representative with a member's values, `words`."""
+    """Replace the placeholders in a text about a representative with a member's values, `words`.
+
+    Of machines that behave alike, only one is simulated. Its messages have placeholders such as `{NODE#}` for
+    its names.
+    """
     if "{" in text:
         for placeholder, word in words.items():
             text = text.replace(placeholder, word)
@@ -123,7 +127,11 @@ def once_per_group(
 
 
 def group_machines(machines: Sequence[Machine], script: Script) -> list[MachineGroup]:
-    """Return the groups of these machines. A machine that is like no other one represents itself."""
+    """Group the machines that will behave alike, so that only one representative of each is simulated.
+
+    `script` has each machine's scripted events. Machines with the same host take turns on it, so whole hosts
+    are compared. A machine that is like no other one represents itself.
+    """
     by_host = grouped(sorted(machines, key=attrgetter("key")), lambda it: _host(it, it.view.host))
     edited = {_host(it, host) for it in machines for host in edited_hosts(it.view, script.get(it.key, ()))}
     alike: dict[Hashable, list[_Rows]] = {}
@@ -148,6 +156,7 @@ def group_machines(machines: Sequence[Machine], script: Script) -> list[MachineG
 
 
 def _host(machine: Machine, host: str) -> Hashable:
+    """Return a key that is equal for machines that share `host`. A machine without a host gets its own."""
     return (machine.host_key[0], host) if host else machine.key
 
 
@@ -200,7 +209,11 @@ def _represented(hosts: Sequence[_Rows], index: int) -> Iterator[tuple[Machine, 
 
 
 def _member(machine: Machine, words: Mapping[str, str]) -> Member:
-    """Return a machine as the member of a group, with placeholders for the names in its stored message."""
+    """Return a machine as a member of a group for which one representative is simulated.
+
+    `words` maps each placeholder in the representative's messages to this machine's own name or host. Its
+    Node is added. Its stored message gets the placeholders, so that members' messages can be compared.
+    """
     status = machine.view.status
     node = machine.view.intent.node_name or (status.node_ref.name if status.node_ref is not None else "")
     if node and _PLAIN.fullmatch(node):
@@ -231,7 +244,10 @@ def _has_own_future(view: MachineView, events: Sequence[ScriptEvent]) -> bool:
 
 
 def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
-    """Return all that the phases of a machine depend on, except its name and the times of its events."""
+    """Return all that the phases of a machine depend on, except its name and the times of its events.
+
+    Machines with equal fingerprints can share one simulation.
+    """
     view = machine.view
     meta = machine.view.metadata
     annotations = frozenset(it for it in meta.annotations.items() if may_decide(it[0]))

@@ -73,7 +73,11 @@ class Hold(NamedTuple):
 
 
 def hold_of(machine: MachineView) -> Hold | None:
-    """Return the machine's hold, if `status.message` is the message of that hold; else None."""
+    """Return the machine's hold, if `status.message` is the message of that hold; else None.
+
+    That message contains the time of the reclaim. With the hold's fields, it can be built again for a machine
+    that shares the simulation, but is reclaimed at another time.
+    """
     meta = machine.metadata
     record = machine.status.reclaim
     if record is None or record.observed_at is None:
@@ -96,7 +100,11 @@ class Transition(NamedTuple):
 
 
 def cause_of(status: ScheduledMachineStatus) -> tuple[str, str]:
-    """Return `cause` and `summary` for the change to this status."""
+    """Return the long and the short text that a simulation shows for a phase change to this status.
+
+    The long one is the reason and the message. The short one is the message; during a grace period, it is why
+    the machine leaves. For an error it is empty, because the whole text matters.
+    """
     scheduled = condition(status.conditions, reasons.SCHEDULED)
     reason = reason_of(status)
     summary = status.message or ""
@@ -120,9 +128,10 @@ class Shift:
     moved: frozenset[int]
 
     def of(self, steps: Steps) -> Steps:
-        """Return the steps with the shift applied.
+        """Return a machine's phase changes as if its reclaim had happened at `self.to` instead of `self.at`.
 
-        The message of a hold is built again, because its release command contains the time of the reclaim.
+        This saves a simulation for each time of a reclaim. The message of a hold is built again, because its
+        release command contains that time.
         """
         shifted = list(steps)
         for index in self.moved:
@@ -172,7 +181,7 @@ class History:
     _habits: dict[Turn, _Habit] = attrs.field(factory=dict)
 
     def copy(self) -> "History":
-        """Return an independent copy, without the cached totals and habits."""
+        """Return an independent copy for a checkpoint, without the cached totals and reactions to answers."""
         steps = [*self._steps]
         episodes = [*self._episodes]
         return History(
@@ -184,13 +193,20 @@ class History:
         self._steps.append((at - self.begun, change))
 
     def merge_last(self) -> None:
-        """Merge the last two changes into one if they have the same instant. The later cause is kept."""
+        """Merge the last two changes into one if they have the same instant. The later cause is kept.
+
+        This hides a state that has lasted no time.
+        """
         match self._steps[-2:]:
             case [(first_at, first), (at, last)] if first_at == at:
                 self._steps[-2:] = [(at, last._replace(before=first.before))]
 
     def begin_with_last(self) -> None:
-        """Keep only the present phase, as the beginning of the history."""
+        """Keep only the present phase, as the beginning of the history.
+
+        A machine without a status is first brought into its starting phase. The changes on that way must not
+        show in the result.
+        """
         self._steps = [(delay, step._replace(before=None)) for delay, step in self._steps[-1:]]
 
     def answered(
@@ -202,12 +218,12 @@ class History:
         settled: bool,
         until: datetime | None,
     ) -> FakeCluster | None:
-        """Begin a new episode for a new answer, and copy it from an earlier one if its course is known.
+        """Record a provider's new answer, and reuse the machine's earlier reaction to it if possible.
 
-        Return the cluster at the end of the copied episode, or None if the episode has to be simulated.
-
-        The course is known once the machine has reacted twice in the same way to this change of answer: no
-        decision depends on the answers before an announced one.
+        An episode is all phase changes from one answer to the next. Once the machine has reacted twice in the
+        same way to this change of answer, that episode is copied: no decision depends on the answers before
+        an announced one. Return the in-memory cluster at the end of the copied episode, or None if the
+        episode has to be simulated.
 
         Args:
             now: the instant of the answer.
@@ -230,7 +246,12 @@ class History:
         return habit.fake
 
     def _end_episode(self, fake: FakeCluster, *, settled: bool) -> None:
-        """Store the episode that ends, and update the cached reaction to the answer that began it."""
+        """Store the phase changes since the provider's last answer (an episode), and cache them for reuse.
+
+        The cache (`_habits`) has the machine's last reaction to each change of answer, with the cluster
+        `fake` after it. A reaction that occurs twice in a row may be copied from then on. It is dropped
+        unless the machine is `settled`, which means that only the next answer can change it.
+        """
         episode = tuple(self._steps)
         habit = self._repeats or self._habits.get(self.turn)
         if habit is not None and habit.episode == episode:

@@ -29,7 +29,10 @@ class AnswerPeriod:
 
 
 def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[AnswerPeriod]:
-    """Yield the period that contains `at`, and the following ones; none if they cannot be computed."""
+    """Yield a provider's windows and the gaps between them, beginning with the one that contains `at`.
+
+    There are at most `_MOST`, and none if the provider's answers cannot be computed.
+    """
     logic = providers[key].logic
     members = providers.members(key[1])
     prediction = logic.predict(at, Forecast(members, at)) if logic is not None else None

@@ -49,7 +49,11 @@ class Place:
     _waits_for: str = ""
 
     def checkpoint(self, now: datetime) -> "Place":
-        """Return a copy that another world can resume after `now`. No event of Cluster API may be pending."""
+        """Return a copy of this simulated machine, from which another simulation can resume after `now`.
+
+        Simulations that differ only in a later reclaim need not repeat the time before. No event of Cluster
+        API may be pending.
+        """
         return attrs.evolve(
             self,
             fake=attrs.evolve(self.fake),
@@ -64,7 +68,10 @@ class Place:
         return self.checkpoint_at is not None and now <= self.checkpoint_at
 
     def stored(self, now: datetime, before: ScheduledMachineStatus, decision: Decision) -> None:
-        """Record the notice and the change of phase of a decision whose status was written."""
+        """Add to the history what a written status shows: a new phase, or the notice that the loan ends soon.
+
+        `before` is the status before the decision.
+        """
         node = self.fake.node
         if node is not None and any(event.reason == reasons.LEAVING_SOON for event in decision.events):
             leaves_at = datetime.fromtimestamp(int(node.labels[LEAVES_AT]), UTC)
@@ -84,7 +91,12 @@ class Place:
         *,
         check: bool = True,
     ) -> None:
-        """Record a change of phase. With `check`, raise InvariantBroken if `may_follow` forbids it."""
+        """Add a change of phase to the simulated machine's history.
+
+        A phase is None before the machine has one, and after it is gone. `cause` and `summary` are the long
+        and the short text for it, and `decided_by` is the deciding rule. With `check`, raise InvariantBroken
+        if `may_follow` forbids the change: that is a bug in the decision code.
+        """
         old = Phase(before) if before is not None else None
         new = Phase(after) if after is not None else None
         if check and new is not None and not may_follow(old, new):
@@ -97,7 +109,11 @@ class Place:
         self._waits_for = cause if decided_by == Decider.OWNER.value else ""
 
     def note_waiting(self, now: datetime) -> None:
-        """Record that a settled machine has begun or stopped to wait for its owner, in the same phase."""
+        """Record that a settled machine has begun or stopped to wait for its owner, in the same phase.
+
+        The views show that wait separately, although no phase changes. Call it when a reconcile has nothing
+        more to do.
+        """
         status = self.fake.machine.status
         waits = status.decided_by == Decider.OWNER.value
         if not (waits or self._waits_for):
@@ -133,6 +149,7 @@ class Place:
         return True
 
     def _verdict_text(self) -> str:
+        """Return the provider's answer in the machine's status as text for the history; empty without one."""
         spot = self.fake.machine.status.spot_schedule
         if spot is None or spot.reason is None:
             return ""

@@ -43,7 +43,10 @@ def is_left_alone(machine: MachineView) -> bool:
 
 
 def lasting_conditions(machine: MachineView) -> tuple[Condition, ...]:
-    """Return the stored conditions that affect the machine's simulated future, without messages and times."""
+    """Return the stored conditions that affect the machine's simulated future, without messages and times.
+
+    An example is a Node without consent. Machines may share a simulation only if they agree in these.
+    """
     return tuple(
         Condition(type=of_type, status="False", reason=reason)
         for of_type, lasting in _LASTING.items()
@@ -113,6 +116,11 @@ def by_node(machines: Iterable[Machine]) -> list[list[Machine]]:
 
 
 def _claim_order(machine: Machine) -> tuple[bool | str, ...]:
+    """Return the sort key for machines that name one Node. The first machine gets it in a simulation.
+
+    One that the controller has refused comes last. Before that, a lent machine wins, then one with a status,
+    then one that is not paused.
+    """
     view = machine.view
     status = machine.view.status
     return is_left_alone(view), not status.lent_since, not status.phase, bool(machine.paused_by), machine.key

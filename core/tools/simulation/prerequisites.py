@@ -14,7 +14,9 @@ _LONGEST_LABEL: Final = 63
 def missing_objects(
     fleet: Fleet, documents: Iterable[Mapping[str, Any]], kubeconfig: str
 ) -> list[dict[str, Any]]:
-    """Return the objects that the fleet needs and the documents lack, in the order of their creation.
+    """Return the objects that the sandbox must add for a fleet, in the order of their creation.
+
+    These are the Namespaces, Clusters, kubeconfig Secrets and Nodes that the documents lack.
 
     Args:
         fleet: the machines and providers in the documents.
@@ -41,6 +43,7 @@ def missing_objects(
 
 
 def _node(node: NodeView) -> dict[str, Any]:
+    """Return the manifest of a simulated Node, for the sandbox's API server."""
     # A Node's name may be longer than the value of a label.
     labels = {"kubernetes.io/hostname": node.name[:_LONGEST_LABEL].rstrip(".-"), **node.labels}
     return _object("v1", "Node", "", node.name) | {
@@ -55,6 +58,7 @@ def _object(api_version: str, kind: str, namespace: str, name: str) -> dict[str,
 
 
 def _identity(document: Mapping[str, Any]) -> tuple[str, str, str]:
+    """Return kind, namespace and name, by which to tell whether the documents have an object already."""
     metadata = document.get("metadata") or {}
     kind = str(document.get("kind"))
     home = "" if kind in {"Namespace", "Node"} else metadata.get("namespace") or DEFAULT_NAMESPACE

@@ -23,6 +23,11 @@ class ReclaimSeries:
     """
 
     def __init__(self, times: Iterable[datetime], end: datetime) -> None:
+        """Prepare to simulate equal machines that a script reclaims once each, at these `times`.
+
+        The earliest and the latest time are simulated first. The histories for the times between them are
+        derived from these if possible. `end` is the end of the simulation.
+        """
         self._times = sorted(set(times))
         self._end = end
         self._known: dict[datetime, tuple[Place, Shift | None]] = {}
@@ -36,7 +41,11 @@ class ReclaimSeries:
         return self._known[at]
 
     def add_checkpoint(self, place: Place, now: datetime) -> None:
-        """Store a checkpoint of a machine that is not reclaimed yet."""
+        """Store a checkpoint of a machine that is not reclaimed yet.
+
+        The simulation of a later reclaim resumes from it. Only the latest checkpoint before each reclaim time
+        is kept.
+        """
         index = bisect_right(self._times, now)
         if index not in self._checkpoints or not self._checkpoints[index].has_simulated(now):
             self._checkpoints[index] = place.checkpoint(now)
@@ -50,7 +59,11 @@ class ReclaimSeries:
         return found.checkpoint(found.checkpoint_at) if found and found.checkpoint_at else None
 
     def add(self, at: datetime, place: Place) -> None:
-        """Record the simulation for a reclaim at `at`, and set `next` to the time to simulate next."""
+        """Record the simulation for a reclaim at `at`, and set `next` to the time to simulate next.
+
+        `place` is the simulated machine. `next` is None once the history for each reclaim time is simulated
+        or derived.
+        """
         self._known[at] = (place, None)
         self.next = None
         while self._open and self.next is None:
@@ -59,9 +72,10 @@ class ReclaimSeries:
                 self._between(*self._open.pop())
 
     def _between(self, early: datetime, late: datetime) -> None:
-        """Derive the histories for the reclaim times between two simulated ones.
+        """Derive the histories for the reclaim times between two simulated ones, `early` and `late`.
 
-        If the two histories differ by more than a shift, split the range in two instead.
+        That works if the two histories are equal, except that the changes which follow from the reclaim have
+        moved with it. Otherwise split the range in two, so that a time in its middle is simulated.
         """
         times = self._times[bisect_right(self._times, early) : bisect_left(self._times, late)]
         first = self._known[early][0]

@@ -14,7 +14,7 @@ _HOUR: Final = timedelta(hours=1)
 
 
 def columns_of(run: "Run") -> list[str]:
-    """Return the keys of each record.
+    """Return the column names for a table of a simulation's phases: the fixed ones, then the labels.
 
     The keys of labels begin with `labels.`, since a label may be called like a field, such as `name`.
     """
@@ -22,7 +22,7 @@ def columns_of(run: "Run") -> list[str]:
 
 
 def records_of(run: "Run") -> Iterator[dict[str, Any]]:
-    """Yield the records by machine and time. A label that a machine lacks is None."""
+    """Yield a flat record for each phase of each machine, for CSV or pandas. A missing label is None."""
     empty = dict.fromkeys(columns_of(run))
     for story, phases in once_per_group(run.machines, run.groups, lambda it: _phases(it.representative)):
         own = {**empty, "machine": story.key, "namespace": story.namespace, "name": story.name}
@@ -33,6 +33,7 @@ def records_of(run: "Run") -> Iterator[dict[str, Any]]:
 
 
 def _phases(story: "MachineStory") -> list[dict[str, Any]]:
+    """Return the phases of a simulated machine as flat records, without its name and labels."""
     return [
         {
             "phase": it.phase.value,

@@ -106,6 +106,13 @@ class MachineStory:
         changes: tuple[Change, ...] | None = None,
         intervals: tuple[PhaseInterval, ...] | None = None,
     ) -> None:
+        """Create the simulation result of one machine, which shares its history with its `group`.
+
+        `history` is that of the machine that was simulated for the group. `member` has this machine's own
+        names for the messages in it, and `shift` moves its reclaim to this machine's time. `source` has these
+        parts of an earlier result, as defaults. `changes` and `intervals` are deprecated, and replace the
+        history.
+        """
         # `attrs.evolve` passes the old `source`, and the parts to replace in it.
         old = source or _NO_SOURCE
         self.__attrs_init__(
@@ -141,7 +148,11 @@ class MachineStory:
 
     @property
     def changes(self) -> tuple[Change, ...]:
-        """Every change of phase, in order of time."""
+        """Every change of phase, in order of time.
+
+        They are computed at each access from the history that equal machines share, with this machine's names
+        filled in.
+        """
         source = self._source
         member = self._source.member
         if source.changes is not None or not (member and source.history):
@@ -164,6 +175,7 @@ class MachineStory:
         )
 
     def _steps(self, history: History) -> Steps:
+        """Return the phase changes of the shared history, moved to the time of this machine's own reclaim."""
         steps = history.steps(self.end)
         return self._source.shift.of(steps) if self._source.shift else steps
 
@@ -195,7 +207,11 @@ class MachineStory:
 
     @property
     def representative(self) -> "MachineStory":
-        """The story that this machine's whole group shares. If it has several, names are placeholders."""
+        """The result of the one machine that was simulated for all that behave like this one.
+
+        If there are several, its messages have placeholders for names. Callers format it once for the group,
+        and fill in each machine's names with `with_names`.
+        """
         source = self._source
         if source.member is None:
             return self
@@ -208,10 +224,12 @@ class MachineStory:
         return filled(text, self._source.member.words) if self._source.member else text
 
     def _shared_history(self) -> History | None:
+        """Return the history that equal machines share; None if explicit changes or intervals replace it."""
         source = self._source
         return source.history if source.changes is None and source.intervals is None else None
 
     def _group_key(self) -> Hashable:
+        """Return a key that is equal for machines whose results differ only in their names."""
         member = self._source.member
         history = self._shared_history()
         if member is None or history is None:
@@ -302,6 +320,7 @@ class Run:
 
 
 def _transitions(phases: Sequence[Phase | None]) -> int:
+    """Count the changes in a sequence of phases. A repeated phase is no change."""
     return sum(before is not after for before, after in pairwise(phases))
 
 

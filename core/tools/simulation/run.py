@@ -81,10 +81,12 @@ def simulate(
     }
 
     def add_checkpoint(place: Place, now: datetime) -> None:
+        """Save a machine's state, if its group has reclaims at other times that can resume from it."""
         if place.key in series:
             series[place.key].add_checkpoint(place, now)
 
     def run_world(scripts: Sequence[tuple[MachineGroup, Sequence[ScriptEvent]]]) -> World:
+        """Simulate one representative of each group with its events, from a checkpoint if possible."""
         representatives = attrs.evolve(fleet, machines=tuple(group.representative for group, _ in scripts))
         world = World.of(representatives, start, policy=policy, delays=delays or pace)
         world.on_settled = add_checkpoint
@@ -149,7 +151,10 @@ def simulate(
 
 
 def _followers(fleet: Fleet, places: Mapping[str, Place]) -> Counter[ProviderKey]:
-    """Count the machines that have followed each provider at some time."""
+    """Count the machines that have followed each provider at some time.
+
+    A script may move a machine to another provider. Warnings about a provider name this count.
+    """
     return Counter(
         key
         for machine in fleet.machines
@@ -176,9 +181,11 @@ def _outcomes(
     world: World,
     run_world: Callable[[Sequence[tuple[MachineGroup, Sequence[ScriptEvent]]]], World],
 ) -> dict[str, tuple[Place, Shift | None]]:
-    """Return the simulation of each machine's representative, and the shift for its history, by machine.
+    """Return for each machine the simulation that stands for it, and the shift in time for its reclaim.
 
-    Further simulations are run for members that a script reclaims at other times.
+    `world` has simulated one representative of each group. If a script reclaims a group's members at
+    different times, `by_key` has these times, and `run_world` simulates as many of them as are needed. The
+    other members reuse such a history with a shift.
     """
     outcomes: dict[str, tuple[Place, Shift | None]] = {
         it.machine.key: (world.places[group.representative.key], None)
@@ -211,6 +218,7 @@ def _with_effects(
 
 
 def _answers(flips: Sequence[tuple[datetime, bool | None]], end: datetime) -> tuple[AnswerInterval, ...]:
+    """Turn the instants at which a provider's answer changed (`flips`) into intervals, up to `end`."""
     ends = [*(at for at, _ in flips[1:]), end]
     return tuple(
         AnswerInterval(start=at, end=until, active=active)

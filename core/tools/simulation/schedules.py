@@ -93,7 +93,11 @@ class SimulatedProvider:
         return [(it.kind, self.provider.namespace, it.name) for it in self.references]
 
     def advance(self, now: datetime, members: Members) -> bool:
-        """Publish the answer for `now`. Return whether the published status changed."""
+        """Compute and publish the provider's answer for `now`. Return whether its readers need an update.
+
+        They do if the status has changed, or a script has changed the provider. A kind that cannot be
+        computed keeps its status. `members` looks up the providers that a composite refers to.
+        """
         disturbed = self.disturbed
         self.disturbed = False
         if self.logic is None:
@@ -115,7 +119,7 @@ class SimulatedProvider:
         self._view = None
 
     def _note(self, now: datetime, active: bool | None) -> None:  # noqa: FBT001 - a value, not a flag
-        """Append the answer to `flips` if it differs from the last one. In an outage, it counts as None."""
+        """Record a changed answer for the provider's timeline. In an outage, it counts as None."""
         active = None if self.outages else active
         if not self.flips or self.flips[-1][1] is not active:
             self.flips.append((now, active))
@@ -125,12 +129,13 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
     """All providers of a fleet, and the composites that refer to each of them."""
 
     def __init__(self, providers: Iterable[Provider]) -> None:
+        """Prepare each provider for a simulation, with its stored status. No answer is computed yet."""
         self._answering = {provider.key: answering(provider) for provider in providers}
         self._updated: set[ProviderKey] = set()
         self.link()
 
     def link(self) -> None:
-        """Index the composites' members, update order and time zones. Call it again if a `logic` changes."""
+        """Index the composites' members, update order and time zones. Call it after each edit of a spec."""
         self._members = {namespace: self._in_namespace(namespace) for _, namespace, _ in self._answering}
         self._users: dict[ProviderKey, list[ProviderKey]] = {}
         self._ranks = {key: rank for rank, key in enumerate(self.members_first())}
@@ -189,17 +194,19 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         return self._members[namespace]
 
     def _in_namespace(self, namespace: str) -> Members:
-        """Return the providers of a namespace, for the composites in it."""
+        """Return the lookups with which a composite reads its members, which are in the same namespace."""
 
         def find(reference: ScheduleReference) -> SimulatedProvider | None:
             return self._answering.get((reference.kind, namespace, reference.name))
 
         def seen(reference: ScheduleReference) -> Known[ProviderView]:
+            """Return what a composite would get by reading this member: its status, an outage, or Absent."""
             found = find(reference)
             missing = Absent(live=True, why=reasons.PROVIDER_NOT_FOUND)
             return found.seen if found is not None else missing
 
         def logic(reference: ScheduleReference) -> Logic | None:
+            """Return what computes this member's answers; None if nothing can, or during an outage."""
             found = find(reference)
             return found.logic if found is not None and not found.outages else None
 
@@ -215,7 +222,10 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         return {zone for key in keys for zone in self._zones[key]}
 
     def members_first(self) -> list[ProviderKey]:
-        """Return every key after those of its members. The order within a reference cycle is arbitrary."""
+        """Return the providers so that each composite follows its members, whose answers it needs.
+
+        The order within a reference cycle is arbitrary.
+        """
         placed: dict[ProviderKey, None] = {}
         entered: set[ProviderKey] = set()
         for first in self._answering:
@@ -235,6 +245,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         return list(placed)
 
     def _members_of(self, key: ProviderKey) -> list[ProviderKey]:
+        """Return the existing providers that the composite `key` refers to; none for another kind."""
         return [member for member in self._answering[key].member_keys if member in self._answering]
 
 

@@ -46,6 +46,7 @@ class _Path:
 
 
 def _paths(schema: Schema, above: _Path) -> Iterator[_Path]:
+    """Yield the path of each leaf field of a schema, also inside lists. `above` is the schema's own path."""
     if not (parts := (schema.item or schema).properties):
         yield above
     for name, part in parts.items():
@@ -62,21 +63,33 @@ class FieldList:
     """A list of fields of the spec, with tests for whether a spec or an edit uses only these fields."""
 
     def __init__(self, listed: Collection[str]) -> None:
+        """Take the fields, such as `reclaim.rejoin`, for which a shortcut of the simulation is right.
+
+        Only the other fields are stored: a spec that sets one of them must be simulated in full.
+        """
         self._others = [path for name, path in FIELDS.items() if name not in listed]
 
     def covers(self, spec: ScheduledMachineSpec | None) -> bool:
-        """Return whether a spec sets only fields of this list.
+        """Return whether a spec sets only listed fields, so that the simulation's shortcut is right for it.
 
         A field with a default such as `30m` counts as set. One with the default false or `[]` does not.
         """
         return not any(_has(spec, path.attributes) for path in self._others)
 
     def covers_edit(self, patch: Mapping[str, Any]) -> bool:
-        """Return whether a merge patch of the spec can set only fields of this list."""
+        """Return whether a merge patch of the spec can set only fields of this list.
+
+        Only then does the simulation's shortcut stay right after a scripted edit. Only top-level keys are
+        compared, so the answer errs towards False.
+        """
         return not any(path.names[0] in patch for path in self._others)
 
 
 def _has(value: Any, attributes: tuple[str, ...]) -> bool:
+    """Whether a spec, or any item of a list in it, sets the field at the path `attributes`.
+
+    None does not count as set, and neither does a false or empty default.
+    """
     if isinstance(value, tuple):
         return any(_has(item, attributes) for item in value)
     if value is None or (found := getattr(value, attributes[0])) is None:
@@ -91,7 +104,10 @@ _COPIED: Final = FieldList(SAME_IN_EACH_WINDOW)
 
 
 def may_decide(annotation: str) -> bool:
-    """Return whether a decision may read the annotation with this key: ours, and those of Cluster API."""
+    """Return whether a decision may read the annotation with this key: ours, and those of Cluster API.
+
+    Other annotations cannot change a simulation, so machines that differ only in them can share one.
+    """
     return MACHINE_GROUP in annotation or CAPI_GROUP in annotation
 
 

@@ -25,7 +25,11 @@ _REMEDIES: Final = {
 def unknown_answers(
     fleet: Fleet, scripted: Collection[ProviderKey] = (), *, through: datetime = NO_END
 ) -> tuple[str, ...]:
-    """Return the warnings of `provider_warnings`, and one for each paused Cluster."""
+    """Return warnings of what a forecast cannot know: some providers' answers, and the end of a pause.
+
+    `scripted` are the providers whose answers a script gives. `through` is the last instant that needs an
+    answer.
+    """
     return (*provider_warnings(fleet, scripted, through=through), *_pauses(fleet))
 
 
@@ -42,7 +46,11 @@ def provider_warnings(
 def warnings_by_provider(
     fleet: Fleet, scripted: Collection[ProviderKey], through: datetime
 ) -> dict[ProviderKey, str]:
-    """Return the warnings of `provider_warnings` by the key of their provider."""
+    """Return a warning for each needed provider whose answer a simulation lacks, by the provider's key.
+
+    `scripted` are the providers whose answers a script gives. `through` is the last instant that needs an
+    answer.
+    """
     counts = Counter(key for machine in fleet.machines if (key := machine.provider_key) is not None)
     return dict(_warnings(Providers(fleet.providers), counts, scripted, through))
 
@@ -72,6 +80,11 @@ def warnings_between_edits(
 def _warnings(
     providers: Providers, counts: Counter[ProviderKey], scripted: Collection[ProviderKey], through: datetime
 ) -> Iterator[tuple[ProviderKey, str]]:
+    """Yield the key and a warning for each needed provider whose answer a simulation lacks.
+
+    It is missing, is neither computable nor `scripted`, has faulty nesting, or stops answering by the instant
+    `through`. `counts` has the number of machines of each provider; if it is empty, all providers are needed.
+    """
     roots = set(counts or providers)
     abstentions = _abstentions(providers)
     for key, composites in sorted(_needed(providers, roots).items()):
@@ -122,6 +135,7 @@ def _needed(providers: Providers, roots: Collection[ProviderKey]) -> dict[Provid
 
 
 def _for(machines: int, composites: Collection[ProviderKey]) -> str:
+    """Return a clause that names who needs a provider, such as ` for 3 machines`; empty if none does."""
     users = {f"{kind}/{name}" for kind, _, name in composites}
     if machines:
         users.add(counted(machines, "machine"))
@@ -129,6 +143,7 @@ def _for(machines: int, composites: Collection[ProviderKey]) -> str:
 
 
 def _not_computed(provider: SimulatedProvider) -> str:
+    """Return the warning, without its subject, that a simulation cannot compute this provider's answers."""
     verdict = provider.verdict
     effect = "its stored status counts for the whole time" if verdict.resolved else "it has no answer"
     if provider.refusal:
@@ -138,7 +153,10 @@ def _not_computed(provider: SimulatedProvider) -> str:
 
 
 def _abstentions(providers: Providers) -> dict[ProviderKey, datetime]:
-    """Return the instant from which each abstaining provider abstains. `firstOf` does if all members do."""
+    """Return the instant from which each abstaining provider abstains. `firstOf` does if all members do.
+
+    To abstain is to give no answer, as a manual schedule with `then: Abstain` does after its `until`.
+    """
     found: dict[ProviderKey, datetime] = {}
     for key in providers.members_first():
         logic = providers[key].logic
@@ -172,6 +190,7 @@ def unknown_absences(fleet: Fleet) -> tuple[str, ...]:
 
 
 def _pauses(fleet: Fleet) -> Iterator[str]:
+    """Yield a warning for each paused Cluster: a simulation cannot know when the pause ends."""
     paused = (it.view for it in fleet.machines if it.cluster is not None and it.cluster.paused)
     for cluster, count in Counter(
         f"{it.metadata.namespace}/{it.intent.cluster_name}" for it in paused

@@ -66,6 +66,7 @@ class World:
 
     @_hosts.default
     def _no_hosts_yet(self) -> Hosts:
+        """Return the empty index by which machines with the same host take turns, as in the controller."""
         return Hosts(
             self._views, lambda it: self.places[it.metadata.key].fake.capi is not None, self._enqueue
         )
@@ -110,7 +111,11 @@ class World:
         )
 
     def run(self, end: datetime, script: Sequence[ScriptEvent] = ()) -> None:
-        """Simulate from `now` up to, but without, `end`. Raise InvalidSpec if an edit is refused."""
+        """Simulate from `now` up to, but without, `end`. Raise InvalidSpec if an edit is refused.
+
+        The providers get their first answers, and the machines their starting phases. Then the queued events
+        and those of `script` run in order of time. The results are in each machine's history.
+        """
         for event in script:
             if event.verb is Verb.ANSWER and event.at == self.now:
                 # As for a schedule, the answer at the start has been the same for long.
@@ -137,9 +142,10 @@ class World:
         self.now = end
 
     def _end_instant(self) -> None:
-        """Call `on_settled` for the machines that were reconciled at this instant, and allow a checkpoint.
+        """Offer checkpoints before the clock advances, by calling `on_settled` for the reconciled machines.
 
-        These machines still await an event of the script, and have no pending event of Cluster API.
+        Only a machine that still awaits an event of the script needs one. It must have no pending event of
+        Cluster API, because a checkpoint does not store the queue.
         """
         for key, place in self._reconciled.items():
             if self._unplayed[key] and not place.under_way:
@@ -165,7 +171,8 @@ class World:
     def _has_been_open(self, place: Place, settled: datetime) -> bool:
         """Return whether the machine has no stored status, and its provider's answer is older than `settled`.
 
-        The age does not matter for a plain Node, and an answer of unknown age counts as old.
+        The age does not matter for a plain Node, and an answer of unknown age counts as old. Such a machine
+        begins the simulation in its final phase, since a join would have finished by now.
         """
         if (
             place.fake.machine.status.phase is not None
@@ -193,7 +200,12 @@ class World:
         self._settle(touched)
 
     def _happen(self, what: str, key: Any, uid: str) -> Iterable[str]:
-        """Run one event of the queue. Return the keys of the machines that need a reconcile."""
+        """Run one event of the queue. Return the keys of the machines that need a reconcile.
+
+        `what` is `boundary` for a provider's next change, `script` for a scripted event, `wake` for a
+        requeue, or a step of Cluster API: `provision`, `join` or `remove`. `key` is the provider, the
+        scripted event or the machine. `uid` is that of Cluster API's Machine.
+        """
         if what == "boundary":
             return self._advance_provider(key)
         if what == "script":
@@ -220,7 +232,11 @@ class World:
         return (key,)
 
     def _play(self, event: ScriptEvent) -> Iterable[str]:
-        """Apply an event of the script. Return the machines that it affects."""
+        """Apply an event of the script. Return the machines that it affects.
+
+        If an edit gives a machine another provider, the machine follows that one from now on, and its history
+        records the move.
+        """
         if event.machine is None:
             change_provider(self.providers[event.target], event)
             if event.verb is Verb.EDIT:
@@ -245,7 +261,11 @@ class World:
         return touched
 
     def _advance_provider(self, key: ProviderKey) -> Iterable[str]:
-        """Update a provider, and queue its next change. Return the machines that need a reconcile."""
+        """Update a provider, and queue its next change. Return the machines that need a reconcile.
+
+        A machine needs none if its earlier reaction to the same answer can be copied, which is done here, or
+        if it resumes from a later checkpoint.
+        """
         changed = self.providers.advance(key, self.now)
         wake_at = self.providers[key].wake_at
         if wake_at is not None and wake_at != self._boundaries.get(key):
@@ -264,6 +284,7 @@ class World:
         ]
 
     def _enqueue(self, keys: Iterable[str]) -> None:
+        """Mark these machines for a reconcile at this instant. Sorting makes runs repeatable."""
         self._due.update(dict.fromkeys(sorted(keys)))
 
     def _index(self, place: Place) -> None:
@@ -286,7 +307,11 @@ class World:
                     raise InvariantBroken(message)
 
     def _reconcile(self, place: Place) -> bool:
-        """Run the controller's reconcile once, and record what it did. Return whether another one is due."""
+        """Run the controller's reconcile once, and record what it did. Return whether another one is due.
+
+        If nothing has changed, queue the machine's next requeue, or the time at which its owner counts as
+        away.
+        """
         fake = place.fake
         before = place.fake.machine
         node = place.fake.node
@@ -324,7 +349,7 @@ class World:
                 self._enqueue([other.key])
 
     def _follow(self, place: Place, action: object) -> None:
-        """Schedule what Cluster API does after an action."""
+        """Queue Cluster API's delayed reaction if the action has created or deleted a Machine."""
         capi = place.fake.capi
         if capi is None:
             return
@@ -334,7 +359,10 @@ class World:
             self._cluster_api(later(self.now, self.delays.remove), "remove", place, capi.metadata.uid)
 
     def _note_start(self, place: Place) -> None:
-        """Record the stored phase, and continue what Cluster API was doing when the status was stored."""
+        """Record the stored phase, and continue what Cluster API was doing when the status was stored.
+
+        A machine that resumes from a checkpoint only gets its pending requeue back.
+        """
         status = place.fake.machine.status
         capi = place.fake.capi
         if place.has_simulated(self.now):
@@ -349,16 +377,21 @@ class World:
             self._cluster_api(later(self.now, self.delays.join), "join", place, capi.metadata.uid)
 
     def _wake(self, place: Place, at: datetime | None) -> None:
+        """Queue a reconcile of the machine for `at`, in place of an earlier requeue. None does nothing."""
         if at is not None and at != place.wake:
             place.wake = at
             self._at(at, "wake", place.key)
 
     def _cluster_api(self, when: datetime, what: str, place: Place, uid: str) -> None:
-        """Schedule an event of Cluster API for a machine."""
+        """Queue a step of Cluster API (`provision`, `join` or `remove`) for the Machine with this `uid`."""
         place.under_way += 1
         self._at(when, what, place.key, uid)
 
     def _at(self, when: datetime, what: str, key: str | ProviderKey | ScriptEvent, uid: str = "") -> None:
-        """Add an event to the queue. Events of the same instant keep their order."""
+        """Add an event to the queue. Events of the same instant keep their order.
+
+        `what` is the kind of event, and `key` is the machine, provider or scripted event that it concerns.
+        `uid` is that of the Machine, for a step of Cluster API.
+        """
         self._count += 1
         heapq.heappush(self._queue, (when, self._count, what, key, uid))

@@ -43,6 +43,7 @@ def apply_patch(last: Any, manifest: Mapping[str, Any]) -> Any:
 
 
 def _with_removals(last: Any, new: Any) -> Any:
+    """Return `new` as a merge patch, with null at any depth for each key that only the last manifest has."""
     if not isinstance(last, Mapping) or not isinstance(new, Mapping):
         return new
     return dict.fromkeys(last.keys() - new.keys()) | {
@@ -54,9 +55,13 @@ def _with_removals(last: Any, new: Any) -> Any:
 
 
 def changes(stored: Mapping[str, Any], patch: Mapping[str, Any]) -> bool:
-    """Return whether a patch changes the spec, the labels or the annotations."""
+    """Return whether a patch changes the spec, the labels or the annotations.
+
+    If it does not, a preview needs no dry run for the object.
+    """
 
     def parts(body: Mapping[str, Any]) -> tuple[object, ...]:
+        """Return the spec, the labels and the annotations of an object, for comparison."""
         return body.get("spec"), *(body["metadata"].get(key) or {} for key in ("labels", "annotations"))
 
     return parts(stored) != parts(merged(stored, patch))
@@ -66,11 +71,13 @@ def after_takeover(answer: Mapping[str, Any], last: Any, manifest: Mapping[str, 
     """Return the result of a server-side dry run, without the fields that only a client-side apply has set.
 
     kubectl takes these fields over and applies again, which removes them. A dry run lacks this second step.
+    `answer` is the server's response, and `last` is the manifest of the last client-side apply.
     """
     return merged(answer, _only_removals(apply_patch(last, manifest)))
 
 
 def _only_removals(patch: Mapping[str, Any]) -> dict[str, Any]:
+    """Return the part of a merge patch that removes fields: its nulls, at any depth."""
     below = {key: _only_removals(value) for key, value in patch.items() if isinstance(value, Mapping)}
     return {key: None for key, value in patch.items() if value is None} | {
         key: value for key, value in below.items() if value

@@ -68,6 +68,7 @@ def applied(
     providers = {each.label: each for each in old.providers if each.body["metadata"].get("uid")}
 
     def result(document: Document) -> Document:
+        """Return the object that the document's apply would store: from its dry run, or merged offline."""
         label = object_label(document.body)
         if answers and label in answers:
             return attrs.evolve(document, body=answers[label])
@@ -135,6 +136,10 @@ def _label(machine: Machine) -> str:
 
 
 def _manifest(machine: Machine) -> Mapping[str, Any]:
+    """Rebuild a decoded machine's labels, annotations and spec as JSON, to merge or compare an apply.
+
+    Of an invalid spec, only `enabled` and `killSwitch` are known.
+    """
     view = machine.view
     switches = dict(zip(_SWITCHES, (view.intent.enabled, view.intent.kill_switch), strict=True))
     return {
@@ -144,6 +149,11 @@ def _manifest(machine: Machine) -> Mapping[str, Any]:
 
 
 def _merged_with(document: Document, stored: Mapping[str, Any], *, client_side: bool) -> Document:
+    """Return the document as the object would be stored after `kubectl apply` over `stored`.
+
+    Without a record of the last apply, each field of the spec that the document lacks is removed, except
+    `enabled` and `killSwitch`. With `client_side`, none is removed then.
+    """
     last = last_applied(stored)
     if last is None and not client_side:
         # Server-side apply, Flux and Helm write none. Assume that people set only the switches by hand.

@@ -44,7 +44,10 @@ def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
 
 
 def holdups(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
-    """Return check results for machines that do not follow their target, and for overdue schedules."""
+    """Return check results for machines that do not follow their target, and for overdue schedules.
+
+    `5spot explain` shows them, because its result may then differ from what happens in the cluster.
+    """
     known = _providers(fleet)
     answering_now = {key: each for key, each in known.items() if verdict_of(each, key[1]).resolved}
     late = (each for each in checks.providers(answering_now, now) if each.level is not CheckLevel.OK)
@@ -68,16 +71,19 @@ def _providers(fleet: Fleet) -> checks.Providers:
 
 
 def _unresolved_reasons(machines: Sequence[MachineView]) -> set[str | None]:
+    """Return the machines' reasons about providers without an answer, so as to report each only once."""
     spots = (each.status.spot_schedule for each in machines)
     # The controller may be unable to read a provider that the user can read.
     return {spot.reason for spot in spots if spot and not spot.resolved} - {reasons.PROVIDER_UNREADABLE}
 
 
 def _grade(reason: str) -> CheckLevel:
+    """Return whether a condition's reason counts as a failure or as a warning."""
     return checks.level_of(reasons.row_of(reason).severity)
 
 
 def _invalid(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
+    """Yield a check result for the first invalid field of each machine, without its possibly secret value."""
     for machine in machines:
         for problem in machine.problems[:1]:
             yield CheckResult(

@@ -120,7 +120,9 @@ def compare(
 ) -> Difference:
     """Simulate both fleets from `start` to `end`, and return how they differ.
 
-    Days are counted in `timezone`; by default, in the zone of most machines that change.
+    Days are counted in `timezone`; by default, in the zone of most machines that change. This is the result
+    of `5spot diff`. It also has the edited fields, the effects that depend on answers which cannot be
+    computed or on absent owners, and the changes that a pause delays.
     """
     found = _with_edits(_compare(old, new, start, end, timezone), old, new)
     found = attrs.evolve(found, possible=_possible(old, new, found))
@@ -214,6 +216,11 @@ def _effects(found: Difference) -> dict[str, str]:
 
 
 def _with_edits(found: Difference, old: Fleet, new: Fleet) -> Difference:
+    """Return the difference with what the manifests show without a simulation.
+
+    That is the edited fields and labels, the added and removed schedules, and the protections that owners
+    lose.
+    """
     fields = edited_fields(old, new)
     losses, other_times = compare_protection(old, new)
     before, after = ({it.label for it in fleet.providers} for fleet in (old, new))
@@ -230,7 +237,10 @@ def _with_edits(found: Difference, old: Fleet, new: Fleet) -> Difference:
 
 
 def _unpaused(fleet: Fleet) -> Fleet:
-    """Return the fleet without the pauses of Cluster API's objects."""
+    """Return the fleet without the pauses of Cluster API's objects.
+
+    A simulation of it shows what a change will do once the pause has ended.
+    """
     machines = (
         attrs.evolve(each, cluster=each.cluster and attrs.evolve(each.cluster, paused=False))
         for each in fleet.machines
@@ -278,6 +288,7 @@ def _outcome(fleet: Fleet, start: datetime, end: datetime) -> tuple[dict[str, Ti
 
 
 def _lent_at(at: datetime, machines: Mapping[str, Timeline]) -> set[str]:
+    """Return the machines that are lent at `at`, which must be the start of their timelines."""
     lent = {it for it in set(machines.values()) if any(start == at for start, _ in it.spans(Activity.LENT))}
     return {key for key, timeline in machines.items() if timeline in lent}
 
@@ -293,6 +304,10 @@ def _shift(before: Timeline | None, after: Timeline | None, machines: Sequence[s
 
 
 def _changed_days(shifts: Sequence[GainAndLoss], days: Sequence[Day]) -> Iterator[ChangedDay]:
+    """Yield the machine-hours gained and lost on each day that has any.
+
+    Each of the `shifts` has the lent time that a group of machines gains and loses.
+    """
     for day in days:
         parts = [
             (

@@ -84,6 +84,7 @@ def relabelled(edits: Edits) -> Iterator[tuple[str, str]]:
 
 
 def _of_machine(old: Machine, new: Machine) -> Iterator[Edit]:
+    """Yield the edits of a machine's spec, labels and annotations. An invalid spec is not compared."""
     before = old.view
     after = new.view
     if before.spec is not None and after.spec is not None:
@@ -94,6 +95,11 @@ def _of_machine(old: Machine, new: Machine) -> Iterator[Edit]:
 
 
 def _of_provider(old: Provider, new: Provider) -> Iterator[Edit]:
+    """Yield the edits of a provider's spec, labels and annotations.
+
+    A spec that cannot be decoded, such as a third party's, is compared without a schema, which hides its
+    values.
+    """
     before = provider_spec(old)
     after = provider_spec(new)
     if type(before) is type(after) and attrs.has(type(after)):
@@ -105,6 +111,7 @@ def _of_provider(old: Provider, new: Provider) -> Iterator[Edit]:
 
 
 def _of_metadata(old: Sequence[Mapping[str, str]], new: Sequence[Mapping[str, str]]) -> Iterator[Edit]:
+    """Yield the edits of labels and annotations. `old` and `new` are each a pair of these two mappings."""
     if old == new:
         return
     for path, before, after in zip((_LABELS, "metadata.annotations"), old, new, strict=True):
@@ -170,6 +177,7 @@ def _shown(schema: Schema, path: str, value: Any) -> Any:
 
 
 def _plain(value: object) -> object:
+    """Return a decoded duration, time or enum as a manifest writes it, and any other value unchanged."""
     if isinstance(value, Duration):
         return value.text
     if isinstance(value, datetime):

@@ -24,7 +24,10 @@ from fivespot.core.tools.views.difference import Difference
 
 
 def new_nodes(old: Fleet, new: Fleet) -> set[str]:
-    """Return the Nodes of the controller's own cluster that new machines name."""
+    """Return the Nodes of the controller's own cluster that new machines name.
+
+    `5spot diff` reads these Nodes, to predict whether the apply drains them.
+    """
     return {it.view.intent.node_name for it in _added(old, new) if it.view.intent.in_own_cluster}
 
 
@@ -33,7 +36,10 @@ def with_first_drains(
 ) -> Difference:
     """Return the difference, extended by the drains that new machines cause on their Nodes.
 
-    `nodes` has the existing Nodes among `new_nodes`, by name; it is None if they were not read.
+    `nodes` has the existing Nodes among `new_nodes`, by name; it is None if they were not read. A simulation
+    cannot show these drains, because it begins with a closed Node. A certain drain is added to `leaving`, and
+    one that depends on a consent, a pause or an answer to `may_drain`. A machine whose Node the controller
+    would not touch gets a warning.
     """
     if not (machines := list(_first_on_node(old, new, nodes))):
         return found
@@ -76,6 +82,7 @@ def with_first_drains(
 
 
 def _added(old: Fleet, new: Fleet) -> list[Machine]:
+    """Return the machines with `spec.node` that only the new fleet has."""
     known = {it.key for it in old.machines}
     return [it for it in new.machines if it.view.intent.node_name and it.key not in known]
 
@@ -129,6 +136,7 @@ def _delays(machine: Machine, wanted: Explanation) -> list[str]:
 
 
 def _effect(machine: Machine, wanted: Explanation) -> str:
+    """Return the text for `5spot diff` that a new machine's Node is drained, and why."""
     intent = machine.view.intent
     # Without the name, the machines of a floor share one line.
     node = "the Node" if intent.node_name == machine.view.metadata.name else f"Node {intent.node_name}"

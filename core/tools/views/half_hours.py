@@ -60,12 +60,20 @@ def rows(timeline: Timeline, start: datetime, end: datetime, timezone: str) -> I
 
 @lru_cache(maxsize=2048)
 def _columns(day: Day) -> tuple[int, ...]:
-    """Return the index of the half-hour cell for each STEP of a day."""
+    """Return the calendar's half-hour column for each quarter of an hour of a day.
+
+    On a day with a clock change, columns are skipped or repeated.
+    """
     return tuple(at.hour * 2 + at.minute // 30 for at in day.local_steps())
 
 
 @lru_cache(maxsize=256)
 def _cells(columns: tuple[int, ...], pieces: tuple[_Piece, ...]) -> tuple[Cell, ...]:
+    """Return what each half-hour cell shows in a day's row of the calendar.
+
+    `pieces` has each activity with its start and end after midnight; None stands for a provider without an
+    answer. `columns` has the cell of each quarter of an hour. Most days are alike, so the result is cached.
+    """
     shares: list[dict[Activity | None, timedelta]] = [defaultdict(timedelta) for _ in range(CELLS)]
     for layer, start, end in pieces:
         for step in range(start // STEP, min(-(-end // STEP), len(columns))):
@@ -77,7 +85,8 @@ def _cell(shares: Mapping[Activity | None, timedelta]) -> Cell:
     """Return what a cell shows, given the time of each activity in it.
 
     That is the longest activity, unless a shorter one must not be overlooked: an error, a reclaim, or lent
-    time.
+    time. The key None in `shares` is time in which the provider has no answer. The cell then shows that the
+    machine stays lent, or stays out.
     """
     lengths = {activity: length for activity, length in shares.items() if activity is not None}
     unanswered = None in shares

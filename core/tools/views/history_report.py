@@ -90,6 +90,7 @@ class HistoryReport:
         return sorted(rows, key=lambda it: (-it.sums.fault if it.sums else 0, natural_order(it.name)))
 
     def _month_of(self, histories: Sequence[MachineHistory]) -> Period | None:
+        """Return these machines' sums for the report's month; None if they have no recorded time in it."""
         return total(sums for each in histories if (sums := each.month(self.month)) is not None)
 
 

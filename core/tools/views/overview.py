@@ -58,7 +58,7 @@ class Overview:
     warnings: tuple[str, ...] = ()
 
     def explanations(self) -> Mapping[Timeline, Explanation]:
-        """Explain the first machine of each group at `start`."""
+        """Return why each timeline's machines are lent or out at `start`, from its first machine."""
         groups = {group.machines[0]: group for group in self.groups if group.names}
         first = attrs.evolve(
             self.fleet, machines=tuple(each for each in self.fleet.machines if each.key in groups)

@@ -42,13 +42,19 @@ class Scenario:
         return " and ".join(map(self._clause, sorted(self.unknowns[machine])))
 
     def _clause(self, unknown: UnknownAnswer) -> str:
+        """Return the answer that this scenario assumes for a provider, such as `Kind/name is active`."""
         kind, _, name = unknown.key
         clause = f"{kind}/{name} is {'active' if self.answers[unknown] else 'inactive'}"
         return f"the edited {clause}" if unknown.edited else clause
 
 
 def scenarios(old: Fleet, new: Fleet) -> Iterator[Scenario]:
-    """Yield scenarios in which each machine meets each combination of its unknown answers."""
+    """Yield both fleets with each combination of assumed answers for providers that cannot be computed.
+
+    These are queries and third parties' kinds. `5spot diff` simulates each scenario, to find effects that
+    only some answers have. A machine with more than `MOST_COMBINED` such answers meets only some
+    combinations.
+    """
     specs = {each.key: provider_spec(each) for each in old.providers}
     edited = {it.key for it in new.providers if it.key in specs and specs[it.key] != provider_spec(it)}
     unknowns: dict[str, frozenset[UnknownAnswer]] = {}

@@ -65,6 +65,7 @@ def _longer_loans(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Itera
 
 
 def _weaker_limits(old: ReclaimPolicy, new: ReclaimPolicy) -> Iterator[Loss]:
+    """Yield the edits of `spec.reclaim` that make a reclaim need more load, or let a loan begin sooner."""
     if old.on_load and new.on_load and (cores_in(new.on_load) or 0) > (cores_in(old.on_load) or 0):
         yield Loss("spec.reclaim.onLoad", f"a reclaim needs a load of {new.on_load} instead of {old.on_load}")
     if old.away_for and not new.away_for:
@@ -82,6 +83,11 @@ def _weaker_limits(old: ReclaimPolicy, new: ReclaimPolicy) -> Iterator[Loss]:
 
 
 def _other_losses(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Iterator[Loss]:
+    """Yield the edits that protect the owner less, but do not change the hours of a loan.
+
+    They concern the owner's priority and reserved resources, the need for an agent, and the drain's time
+    limits.
+    """
     before = old.reclaim or _NO_POLICY
     after = new.reclaim or _NO_POLICY
     if before.owner_first and not after.owner_first:
@@ -99,6 +105,7 @@ def _other_losses(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Itera
 
 
 def _kubelet_losses(old: object, new: object) -> Iterator[Loss]:
+    """Yield the owner's protections that an edit removes from a bootstrap spec: reservations and a taint."""
     for resource in ("memory", "cpu", "ephemeral-storage"):
         if reserves(old, resource) and not reserves(new, resource):
             yield Loss("spec.bootstrapSpec.spec", f"it no longer reserves {resource} for the owner")
@@ -108,6 +115,11 @@ def _kubelet_losses(old: object, new: object) -> Iterator[Loss]:
 
 @functools.lru_cache(maxsize=256)
 def _lost_programs(old: tuple[str, ...], new: tuple[str, ...]) -> tuple[Loss, ...]:
+    """Return the edits of `killIfCommands` after which fewer of the owner's programs take the host back.
+
+    An entry is removed or narrowed, or an exception is added. Machines share their lists, so the result is
+    cached.
+    """
     before, after = (dict.fromkeys(map(read_entry, entries)) for entries in (old, new))
     programs = [it for it in before if not it.exception]
     lost = [
@@ -126,7 +138,10 @@ def _lost_programs(old: tuple[str, ...], new: tuple[str, ...]) -> tuple[Loss, ..
 
 
 def _covers(wide: Pattern, narrow: Pattern) -> bool:
-    """Whether `wide` is certain to match each process that `narrow` matches, with the same effect."""
+    """Whether the `killIfCommands` entry `wide` certainly matches all that `narrow` does.
+
+    Both must have the same effect: they are both exceptions, or neither is.
+    """
     return (
         (wide.exception, wide.in_command_line) == (narrow.exception, narrow.in_command_line)
         and (wide.text.lower() == narrow.text.lower() if wide.ignore_case else wide.text == narrow.text)

@@ -128,7 +128,7 @@ def machine_hours(groups: Iterable[Timeline]) -> float:
 
 
 def main_zone(groups: Iterable[Timeline]) -> str:
-    """Return the time zone of most machines."""
+    """Return the time zone of most machines' schedules, in which a view shows times by default."""
     zones = Counter[str]()
     for group in groups:
         zones[group.timezone] += len(group.names)
@@ -143,10 +143,12 @@ def _course(story: MachineStory, changes: Sequence[Change]) -> Hashable:
 
 
 def _said(change: Change) -> str:
+    """Return the text to show for a phase change: its short summary, or else its whole cause."""
     return change.summary or change.cause
 
 
 def _waits_for_host(change: Change) -> bool:
+    """Whether the machine is wanted after this change, but must wait because another one has its host."""
     return change.after is Phase.PENDING and change.reason == reasons.HOST_SHARED
 
 
@@ -188,6 +190,7 @@ def _unanswered(story: ProviderStory) -> tuple[Interval, ...]:
 
 
 def _of_provider(story: ProviderStory) -> Timeline:
+    """Return a timeline for a provider without machines, which shows its active time as lent."""
     return Timeline(
         namespace=story.namespace,
         names=(),
@@ -212,4 +215,5 @@ def short_cause(change: Change, provider: str) -> str:
 
 @functools.lru_cache(maxsize=4096)
 def _label(provider: str) -> re.Pattern[str]:
+    """Return a pattern that finds a provider's `Kind/name` in a message, but not in a longer name."""
     return re.compile(rf"{re.escape(provider)}(?![.]?[\w-])")

@@ -86,7 +86,11 @@ def _request(fake: FakeCluster, event: ScriptEvent) -> str:
 
 
 def edited_hosts(machine: MachineView, events: Iterable[ScriptEvent]) -> Iterator[str]:
-    """Yield the host of a machine before and after each edit of an embedded object, or of `spec.node`."""
+    """Yield the host of a machine before and after each edit of an embedded object, or of `spec.node`.
+
+    The simulation must not group the machines of these hosts with others: a scripted edit may make two
+    machines share a host.
+    """
     for event in events:
         if any(field.endswith("Spec") or field == "node" for field in map(str, event.spec)):
             yield machine.host
@@ -128,6 +132,7 @@ def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
 
 
 def _patched(document: Mapping[str, Any], event: ScriptEvent, allowed: AllowedGroups) -> Any:
+    """Return the object after a scripted edit of its spec. Raise InvalidSpec if admission would refuse it."""
     patched = merged(document, {"spec": event.spec})
     if problems := problems_of_document(patched, allowed):
         raise problems[0]
@@ -135,7 +140,7 @@ def _patched(document: Mapping[str, Any], event: ScriptEvent, allowed: AllowedGr
 
 
 def change_provider(simulated: SimulatedProvider, event: ScriptEvent) -> None:
-    """Apply an event to a provider.
+    """Apply a scripted event to a simulated provider: an edit, an answer, or an outage's start or end.
 
     Raises:
         InvalidSpec: a cluster would refuse the edit.

@@ -60,6 +60,7 @@ class _Reader:
     """Turns the entries of a script into events: it resolves their objects and times against a fleet."""
 
     def __init__(self, fleet: Fleet, start: datetime) -> None:
+        """Index the fleet's objects by name, to resolve a script for a simulation that begins at `start`."""
         self._start = self._previous = start
         self._providers = Providers(fleet.providers)
         self._provider_of: dict[_Key, _Key | None] = {key: key for key in self._providers}
@@ -69,6 +70,11 @@ class _Reader:
         self._by_name = grouped(self._provider_of, lambda key: key[2])
 
     def events(self, index: int, entry: Any) -> Iterator[ScriptEvent]:
+        """Yield the events for the script's entry number `index`: one for each object that it names.
+
+        An outage or a visit of the owner that has an end gets a second event for that. Times without a zone
+        are in that of the objects' schedules. Raise InvalidSpec if the entry is invalid, or before the start.
+        """
         if isinstance(entry, ScriptEvent):
             if entry.target not in self._provider_of or entry.at < self._start:
                 raise InvalidSpec(
@@ -122,7 +128,10 @@ class _Reader:
             raise InvalidSpec(field, value, error.remedy) from error
 
     def _end(self, entry: Mapping[str, Any], zones: set[str], at: datetime) -> datetime | None:
-        """Return the end of an outage or a presence; None if it has none."""
+        """Return when a scripted outage or owner's visit ends, by `for` or `until`; else None.
+
+        `at` is its start, and `zones` are the time zones for a time without one.
+        """
         if "until" in entry:
             if "for" in entry:
                 raise InvalidSpec("for", entry["for"], "write either `for` or `until`")
@@ -145,7 +154,11 @@ class _Reader:
         return end
 
     def _target(self, verb: Verb, text: Any) -> _Key:
-        """Return the object that `[KIND/][NAMESPACE/]NAME` names."""
+        """Return kind, namespace and name of the object that a script calls `[KIND/][NAMESPACE/]NAME`.
+
+        Only objects to which the verb applies count. Raise InvalidSpec, with advice, unless there is exactly
+        one.
+        """
         if not isinstance(text, str):
             raise InvalidSpec(
                 verb.value,
@@ -189,7 +202,10 @@ def _is_named(key: _Key, before: list[str]) -> bool:
 
 
 def _verb(entry: Any) -> Verb:
-    """Return the verb of an entry, after checking the names of its fields."""
+    """Return what a script's entry does, such as `reclaim`. Raise InvalidSpec if it has unknown fields.
+
+    An entry must have exactly one such verb.
+    """
     if not isinstance(entry, Mapping):
         raise InvalidType("", entry, f"write an event, such as {_EXAMPLE}")
     verbs = [name for name in _FIELDS if name in entry]
@@ -205,6 +221,7 @@ def _verb(entry: Any) -> Verb:
 
 
 def _details(verb: Verb, entry: Mapping[str, Any]) -> dict[str, Any]:
+    """Validate the field that a script's verb takes, and return it as an argument for ScriptEvent."""
     if verb is Verb.RECLAIM:
         if not isinstance(reason := entry.get("reason", "requested by the script"), str):
             raise InvalidSpec("reason", reason, "write a text: quote it")
