@@ -29,10 +29,16 @@ class _Importer(zipimport.zipimporter):
     """Whether a child process compiles the large modules. That is safe only before the first thread."""
 
     def get_filename(self, fullname: str) -> str:
+        """Return the path of a module's source in the archive, without compiling it as zipimport does."""
         name = fullname.rpartition(".")[2] + ("/__init__.py" if self.is_package(fullname) else ".py")
         return f"{self.archive}/{self.prefix}{name}"
 
     def get_code(self, fullname: str) -> CodeType:
+        """Compile a module from the archive, with as little lasting memory as possible.
+
+        Docstrings are dropped, except those of the commands. While `forks` is set, a child process compiles a
+        large module, because the compiler's memory would stay with the agent all day.
+        """
         file = self.get_filename(fullname)
         source = self.get_data(file)
         # The docstrings of the commands are their help.
@@ -47,7 +53,10 @@ class _Importer(zipimport.zipimporter):
 
 
 def _in_child(build: Callable[[], CodeType]) -> CodeType | None:
-    """Run `build` in a child process, and return the code that it compiles; None if the child fails."""
+    """Run `build` in a child process, and return the code that it compiles; None if the child fails.
+
+    The compiler's memory ends with the child, and does not stay with the agent.
+    """
     reading, writing = os.pipe()
     with os.fdopen(reading, "rb") as result:
         with os.fdopen(writing, "wb") as output:
@@ -64,7 +73,11 @@ def _in_child(build: Callable[[], CodeType]) -> CodeType | None:
 
 
 def start() -> None:
-    """Run the command of this process's arguments."""
+    """Start the agent from its zip archive, and run the command in this process's arguments.
+
+    The archive stays open, so that an upgrade may replace the file. The process gets the name `5spot-agent`,
+    by which an agent recognizes its own commands. `run` takes a path that saves memory.
+    """
     _pin(sys.path[0])
     with contextlib.suppress(OSError), open("/proc/self/comm", "w") as name:  # noqa: PTH123
         name.write("5spot-agent")
@@ -77,7 +90,11 @@ def start() -> None:
 
 
 def _run() -> None:
-    """Run the service. It loads no other command, to save memory."""
+    """Run `5spot-agent run` from the archive. It loads no other command, to save memory.
+
+    Large modules are compiled in child processes, which is safe only before the first thread. The codecs in
+    `_LATE` are imported now, because an upgrade of the host's Python may remove them.
+    """
     _Importer.forks = True
     import click  # noqa: PLC0415 - from the pinned file
 

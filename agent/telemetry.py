@@ -25,6 +25,11 @@ class Telemetry:
     """
 
     def __init__(self, *, as_json: bool, stream: TextIO = sys.stderr) -> None:
+        """Start with no problems and all counters at 0. Log lines go to `stream`, as JSON or as text.
+
+        `detector` and `reason` say how the agent notices new programs, and why. The counters are for
+        /metrics: matches, overflows of the kernel's event queue, and reclaim requests.
+        """
         self._as_json = as_json
         self._stream = stream
         self._problems: dict[str, str] = {}
@@ -51,7 +56,7 @@ class Telemetry:
         self._problems[part] = problem
 
     def use_detector(self, name: str, reason: str) -> None:
-        """Set the detector in use, and the reason for it."""
+        """Record how the agent notices new programs (netlink or poll) and why, for /metrics. Log a change."""
         if (name, reason) != (self.detector, self.reason):
             self.detector = name
             self.reason = reason

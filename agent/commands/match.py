@@ -104,6 +104,7 @@ def command(config: str, programs: Sequence[str], proc_root: str, output: str) -
 
 
 def _config_of(programs: Sequence[str]) -> AgentConfig:
+    """Return the configuration for the --program entries. Raise UsageError if one cannot be looked for."""
     entries = origins(programs)
     for each in entries:
         if each.destination is Destination.NOWHERE:
@@ -112,7 +113,11 @@ def _config_of(programs: Sequence[str]) -> AgentConfig:
 
 
 def survey(config: AgentConfig, procfs: Procfs) -> Survey:
-    """Match every process as the installed agent would. Only the process of this command is left out."""
+    """Match every process as the installed agent would. Only the process of this command is left out.
+
+    Return the matches, near misses and undecided processes, for `match` and `check`. Each process is read in
+    a job with a deadline, because a read of /proc can hang.
+    """
     matcher = Matcher(config)
     near_misses = NearMisses(config)
     # Its ancestors are not left out: the owner's program may be the terminal in which this command runs.
@@ -138,6 +143,7 @@ def survey(config: AgentConfig, procfs: Procfs) -> Survey:
 
 
 def _pids(procfs: Procfs) -> list[int]:
+    """Return the pids of all processes. Fail with a remedy if --proc-root is unreadable or has none."""
     try:
         if pids := procfs.pids():
             return pids
@@ -171,6 +177,7 @@ def _order(process: Found) -> tuple[bool, bool, int]:
 
 
 def _table(surveyed: Survey) -> Iterator[str]:
+    """Yield the table of `5spot-agent match`, with a row for each process that matches or nearly does."""
     if not surveyed.found:
         return
     rows = [("PID", "COMM", "ANSWER", "PATTERN", "FIELD", "EXECUTABLE", "USER", "STARTED")]
@@ -223,6 +230,10 @@ def _notes(config: str, settings: AgentConfig, surveyed: Survey) -> Iterator[str
 
 
 def _as_json(config: str, settings: AgentConfig, surveyed: Survey) -> dict[str, Any]:
+    """Return the output of `5spot-agent match -o json`. `config` names the source of the program list.
+
+    `fires` has the processes for which the agent would request the host back.
+    """
     return {
         "config": config,
         "armed": settings.armed,
@@ -244,6 +255,7 @@ def _as_json(config: str, settings: AgentConfig, surveyed: Survey) -> dict[str, 
 
 
 def _process(process: Found) -> dict[str, Any]:
+    """Return the JSON fields that identify a process. Arguments are left out: they may contain secrets."""
     facts = process.facts
     details = process.details
     return {

@@ -45,7 +45,7 @@ class Options:
 
     @property
     def choice(self) -> Choice:
-        """The detector to use."""
+        """How the agent notices new programs: the value of --detector, unless --poll is given."""
         return Choice.POLL if self.poll else self.detector
 
     @property
@@ -67,10 +67,11 @@ class Options:
 
 
 def shared_options(command: Callable[..., Any]) -> Callable[..., Any]:
-    """Add the options to a command, which gets them as `options`."""
+    """Add the options that `run` and `check` share to a click command, which gets them as one `options`."""
 
     @functools.wraps(command)
     def wrapped(**given: Any) -> Any:
+        """Call the command with the shared options in one `Options`. Refuse --from-node with --config."""
         options = Options(**{name: given.pop(name) for name in attrs.fields_dict(Options)})
         if options.from_node and is_given("config"):
             raise click.UsageError(f"{FLAG} and --config both say what the agent looks for; give only one")

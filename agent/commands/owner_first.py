@@ -114,7 +114,11 @@ def command(
 
 
 def _hold(part: str, hold: Callable[[], Values], telemetry: Telemetry) -> bool:
-    """Run one step, log its changes or its problem, and return whether it has worked."""
+    """Apply one part of `ownerFirst` (memory, weights or sysctls), and return whether that has worked.
+
+    `hold` writes the settings, and returns those that it has changed. They are logged. A FivespotError is
+    logged once and not raised, so that the other parts go on.
+    """
     try:
         _log(hold(), telemetry)
     except FivespotError as error:
@@ -125,7 +129,10 @@ def _hold(part: str, hold: Callable[[], Values], telemetry: Telemetry) -> bool:
 
 
 def _report_waiting(state: Path, pods: Sequence[str], telemetry: Telemetry) -> None:
-    """Log once that the pods' control group does not exist yet, and again when it does."""
+    """Log once that the pods' control group does not exist yet, and again when it does.
+
+    `state` is the folder whose files show whether the group was found. `pods` has the names that it may have.
+    """
     waiting = (
         f"waiting for the control group {' or '.join(pods)}; if the pods are in another one, "
         "set --pods-cgroup"
@@ -135,7 +142,10 @@ def _report_waiting(state: Path, pods: Sequence[str], telemetry: Telemetry) -> N
 
 
 def _restore(steps: Sequence[Callable[[], Values]], telemetry: Telemetry) -> None:
-    """Run all steps, also after a refusal. Then raise FivespotError if there was one."""
+    """Restore the host's original settings: run each of the `steps`, and log what it has written.
+
+    A failed step does not stop the others. Raise FivespotError with all failures at the end.
+    """
     problems = []
     for step in steps:
         try:

@@ -180,7 +180,10 @@ def command(
 
 
 def _file_to_watch(while_exists: str | None, telemetry: Telemetry) -> str:
-    """Return the file of --while-exists; empty without one, or if a unit of 0.1.0 has passed it unasked."""
+    """Return the file of --while-exists; empty without one, or if a unit of 0.1.0 has passed it unasked.
+
+    The agent removes itself after that file has gone, which a manual installation must not do unasked.
+    """
     if while_exists and is_old_by_hand(own_unit()):
         text = "the unit is from 0.1.0, so --while-exists is ignored; run `5spot-agent install` again"
         telemetry.log("warning", text)
@@ -189,7 +192,10 @@ def _file_to_watch(while_exists: str | None, telemetry: Telemetry) -> str:
 
 
 def _copy_from_cluster(options: Options, telemetry: Telemetry) -> None:
-    """Keep the file of --config up to date, in a thread. Without a usable file, wait for the first copy."""
+    """Copy the Node's ConfigMap to the file of --config after each change, in a thread (--from-cluster).
+
+    Without a usable file, wait for the first copy.
+    """
     config = Path(options.config)
     changes = configurations(options.access, options.client().current_name(), telemetry)
     try:
@@ -201,6 +207,7 @@ def _copy_from_cluster(options: Options, telemetry: Telemetry) -> None:
 
 
 def _follow(changes: Iterator[bytes], config: Path) -> None:
+    """Write each new text of the ConfigMap to the configuration file, which the running agent reloads."""
     for text in changes:
         if text != read_file(config):
             replace_file(config, text)

@@ -38,7 +38,11 @@ class HostSetup:
 def configurations(
     access: Callable[[], Access], node: str, telemetry: Telemetry
 ) -> Generator[bytes, None, None]:
-    """Yield the texts of `host_setups`, for an agent that installs nothing on its host."""
+    """Yield the `reclaim.toml` from the Node's ConfigMap after each change, and once a minute.
+
+    This is for an agent that runs in a pod and installs nothing on its host. It cannot apply `ownerFirst`, so
+    a warning is logged when that is turned on.
+    """
     owner_first = False
     with closing(host_setups(access, node, telemetry)) as setups:
         for setup in setups:
@@ -104,6 +108,11 @@ class _ConfigMap(ApiClient):
     """One ConfigMap. It is listed by name: only a list has the version from which a watch misses nothing."""
 
     def __init__(self, access: Callable[[], Access], node: str) -> None:
+        """Prepare to list and watch the ConfigMap with the agent's configuration for the Node named `node`.
+
+        `access` reads the credentials. The timeout is longer than a watch, so that a quiet watch is no
+        failure.
+        """
         super().__init__(access, seconds=_WATCH + 10)
         self._object = (SYSTEM_NAMESPACE, f"{AGENT_CONFIG_PREFIX}{node}")
         self.name = f"ConfigMap {'/'.join(self._object)}"
@@ -121,6 +130,10 @@ class _ConfigMap(ApiClient):
 
 
 def _configuration(response: HTTPResponse) -> tuple[str, HostSetup]:
+    """Decode a list of at most one ConfigMap: return its resourceVersion, and the agent's configuration.
+
+    Without a ConfigMap, the text of the configuration is empty.
+    """
     listed = json.load(response)
     data = (listed["items"] and listed["items"][0].get("data")) or {}
     setup = HostSetup(text_in(data).encode(), data.get(OWNER_FIRST_KEY) == "true")

@@ -12,7 +12,10 @@ from fivespot.core.agent.install.units import follows_node
 
 
 def read_copy(path: Path) -> str:
-    """Return the copy of the Node's list; empty if it is missing or damaged."""
+    """Return the stored copy of the Node's program list; empty if it is missing or damaged.
+
+    The agent starts with it, because after a boot the owner may log in before the network is up.
+    """
     return read_state(path, _usable_text, "the agent has no list until it has read its Node", MAX_BYTES) or ""
 
 

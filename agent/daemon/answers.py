@@ -54,6 +54,10 @@ class Answers:
     """Handles `status` and `request` on the socket: sends an event, and replies after the next sync."""
 
     def __init__(self, daemon: Daemon, procfs: Procfs, telemetry: Telemetry) -> None:
+        """Prepare to answer `5spot-agent status` and `request` from the state of the running `daemon`.
+
+        `procfs` finds the processes of Kubernetes, and `telemetry` logs refused commands.
+        """
         self._daemon = daemon
         self._store = daemon.store
         self._procfs = procfs
@@ -87,15 +91,21 @@ class Answers:
         return CommandReply(answer.ok, [*answer.lines, *commands])
 
     def _encoded(self, question: bytes, caller: Caller) -> bytes:
+        """Handle one command from the socket, and return the reply as the JSON that the client expects."""
         return json.dumps(self.answer(question, caller)).encode()
 
     def _status(self) -> CommandReply:
+        """Return the reply to `5spot-agent status`, after a new read of the Node."""
         loan = self._loan_after(StatusAsked())
         lines = status_of(self._store.state, self._store.clocks(), loan)
         return self._with_commands(CommandReply(ok=True, lines=lines), loan)
 
     def _change(self, question: bytes, caller: Caller) -> CommandReply:
-        """Handle `request`, `request --until` or `request --cancel`, if the caller is allowed to."""
+        """Handle `request`, `request --until` or `request --cancel`, if the caller is allowed to.
+
+        Allowed are root, the members of `request_group`, and the user at the screen, but no process in a pod.
+        A refusal is logged. `question` is the verb, which for --until is followed by the end in Unix seconds.
+        """
         verb, _, seconds = question.partition(b" ")
         if question not in {REQUEST, CANCEL} and not (verb == KEEP and seconds.isdigit()):
             return CommandReply(ok=False, lines=["The running agent does not know this command."])
@@ -116,6 +126,11 @@ class Answers:
         return self._cancel(asker, group) if question == CANCEL else self._keep(until, asker, group)
 
     def _cancel(self, asker: Asker, group: str) -> CommandReply:
+        """Handle `request --cancel`, and return the reply. It fails if another user still keeps the host.
+
+        The Node is read first, so that the reply can say whether there was a keep. `group` is the Unix group
+        that may cancel another user's keep.
+        """
         before = self._loan_after(StatusAsked())
         author, loan = self._request_keep(CANCELLED, asker)
         if author is not None:
@@ -123,6 +138,11 @@ class Answers:
         return by_hand.answer_to_cancel(before, loan)
 
     def _keep(self, until: datetime, asker: Asker, group: str) -> CommandReply:
+        """Handle `request --until`, and return the reply. It fails if another user keeps the host for longer.
+
+        `group` is the Unix group that may shorten another user's keep. On a host that is in no cluster and
+        had no keep, the new one is cancelled again, and the reply says that it has no effect.
+        """
         was_kept = own_end(self._store.state, self._store.clocks()) is not None
         if was_kept and not asker.is_privileged:
             # An administrator may just have removed the other user's end from the Node.
@@ -136,12 +156,15 @@ class Answers:
         return self._with_commands(by_hand.answer_to_until(loan), loan)
 
     def _request_keep(self, until: datetime, asker: Asker) -> tuple[int | None, Loan]:
-        """Send a keep, and wait for a sync. Return the uid of an overruling user or None, and the loan."""
+        """Keep the host until `until`, or cancel if that has passed. Wait briefly for the write to the Node.
+
+        Return the uid of another user who keeps the host for longer, or None, and the state of the loan.
+        """
         sent = self._store.send_and_sync(KeepRequested(until, asker), _ANSWER_TIMEOUT)
         return sent.state.keeping.overruled_by, self._loan_since(sent.at)
 
     def _loan_after(self, event: Event) -> Loan:
-        """Send an event, wait for a sync, and return the state of the loan."""
+        """Send an event to the decision, wait briefly for a new read of the Node, and return the loan."""
         return self._loan_since(self._store.send_and_sync(event, _ANSWER_TIMEOUT).at)
 
     def _loan_since(self, asked_at: float) -> Loan:

@@ -10,11 +10,19 @@ class DeskUser:
     """Asks logind who is logged in at the screen. Concurrent callers share one call of logind."""
 
     def __init__(self) -> None:
+        """Prepare to ask logind who is at the screen.
+
+        `_call` is the thread of the latest call, and the list of sessions that it fills.
+        """
         self._lock = Lock()
         self._call: tuple[Thread, list[Session]] | None = None
 
     def has_uid(self, uid: int, seconds: float) -> bool | None:
-        """Whether this user has the active local session; None if logind does not answer in time."""
+        """Whether this user has the active local session; None if logind does not answer in time.
+
+        That user may run `5spot-agent request`. Concurrent callers share one call, so a logind that hangs
+        costs only one thread.
+        """
         with self._lock:
             if self._call is None or not self._call[0].is_alive():
                 found: list[Session] = []

@@ -30,6 +30,11 @@ class StateStore:
     def __init__(
         self, state: AgentState, enqueue: Callable[[Action], None], clocks: Callable[[], Clocks]
     ) -> None:
+        """Hold the agent's state, which all threads change through `send`.
+
+        `enqueue` hands a decided action to the thread that performs it. It runs under the lock, so it must
+        not wait. `clocks` reads the host's clocks.
+        """
         self.state = state
         """Any thread may read it: it is replaced, and never changed."""
         self.clocks = clocks
@@ -47,7 +52,11 @@ class StateStore:
             return self.state
 
     def send_and_sync(self, event: Event, seconds: float) -> SentEvent:
-        """`send` an event, and wait at most `seconds` for the end of a sync that began after it."""
+        """`send` an event, and wait at most `seconds` for the end of a sync that began after it.
+
+        A sync is one round of API calls for the Node, so a user's command gets a current reply. Return the
+        uptime of the event, and the state right after it.
+        """
         with self._changed:
             sent = SentEvent(at=self.clocks().uptime, state=self.send(event))
             self._changed.wait_for(lambda: is_fresh(self.state, sent.at), seconds)

@@ -78,6 +78,13 @@ class Daemon:
     def __init__(
         self, settings: Settings, around: Surroundings, new_queue: type[ActionQueue[Any]] = ActionQueue
     ) -> None:
+        """Build the running agent: restore its stored state, and connect the decision to queues and monitors.
+
+        `around` has the clients, readers and files of the host. Each kind of action gets a queue with its own
+        thread, so that a hanging call blocks no other kind. A test passes a `new_queue` without a thread.
+        Raise UnusableConfig for an unusable list file, and DetectorUnavailable if new programs cannot be
+        noticed.
+        """
         client = around.new_client()
         telemetry = around.telemetry
         file = None if settings.list_file is None else ListFile(settings.list_file)
@@ -117,7 +124,7 @@ class Daemon:
             self.flush()
 
     def run_once(self) -> None:
-        """Match the programs that run now, and deliver the request."""
+        """For `run --once`: read the Node, match the programs that run now, and deliver the request."""
         self._start_clock()
         self._sync()
         self.watcher.scan_once()
@@ -130,9 +137,11 @@ class Daemon:
         self._log.flush(_FLUSH_TIMEOUT)
 
     def _start_clock(self) -> None:
+        """Start the thread that sends `Tick` events, by which the decision's retries and timeouts run."""
         Thread(target=send_ticks, args=(self.store, self._ticks), name="clock", daemon=True).start()
 
     def _sync(self) -> None:
+        """Read the Node and write what is due, and wait for the result. A dry run has no cluster."""
         if not self.store.state.settings.dry_run:
             self.store.send_and_sync(StatusAsked(), _SYNC_TIMEOUT)
 

@@ -119,6 +119,7 @@ def _access(context: Context) -> Access:
 
 
 def _tls(context: Context) -> ssl.SSLContext:
+    """Return the TLS settings of a kubeconfig's context: its authority, and its client certificate."""
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.complete_trust(tls)
     if context.authority.content:
@@ -152,6 +153,7 @@ def _load_certificate(tls: ssl.SSLContext, pem: bytes) -> None:
 
 
 def _nameless_file() -> IO[bytes]:
+    """Return a temporary file that exists only in memory, so that the private key reaches no disk."""
     try:
         return os.fdopen(os.memfd_create("client-certificate"), "wb")
     except (AttributeError, OSError):  # Python was built for an old libc, or the kernel refuses the call

@@ -46,6 +46,11 @@ class ApiClient:
     """
 
     def __init__(self, access: Callable[[], Access], seconds: float = _SECONDS) -> None:
+        """Prepare a client of the API server, which connects at its first request.
+
+        `access` reads the credentials, again after each failure. `seconds` is the timeout for each step of a
+        request. `_fallback` is the kubeconfig to try next, after a server has not answered.
+        """
         self._find_access = access
         self._seconds = seconds
         self._access: Access | None = None
@@ -60,6 +65,10 @@ class ApiClient:
         patch: Mapping[str, Any] | None = None,
     ) -> T:
         """Send a request, and return what `decode` makes of the response.
+
+        The connection stays open after a success or a conflict. Any other failure closes it, so that the next
+        request reads the credentials again. If the server is unavailable, that request tries the fallback
+        kubeconfig.
 
         Args:
             request: the verb and the resource, for error messages.
@@ -124,6 +133,10 @@ class NodeClient(ApiClient):
     """
 
     def __init__(self, name: str | None, access: Callable[[], Access]) -> None:
+        """Prepare a client for this host's Node. `access` reads the credentials.
+
+        Without a `name`, each request takes it from the kubelet's certificate, else from the host name.
+        """
         super().__init__(access)
         self._given_name = name
         self.name = name or _host_name()
@@ -145,13 +158,19 @@ class NodeClient(ApiClient):
         return self._node_request("get", self._path())
 
     def own_pods(self) -> frozenset[str]:
-        """Return the uids of the Node's own pods, from the server's cache. It fails like `read`."""
+        """Return the uids of the Node's DaemonSet and static pods, which `owner-first` ends last.
+
+        They come from the API server's cache. Raise ApiError if that fails, NoAccess without credentials.
+        """
         selector = quote(f"spec.nodeName={self.current_name()}", safe="")
         path = f"/api/v1/pods?resourceVersion=0&fieldSelector={selector}"
         return self.request(ApiRequest("list", "pods"), path, lambda content: own_uids(json.load(content)))
 
     def request_reclaim(self, node: NodeState, reason: str, at: datetime) -> NodeState:
-        """Write the request, and return the Node with it. Raise Conflict if the Node has changed."""
+        """Ask the controller for the host back, by annotations on the Node, and return the Node with them.
+
+        Raise Conflict if the Node has changed since `node` was read.
+        """
         return self.patch(node_patch(node.uid, request_annotations(reason, at), node.resource_version))
 
     def keep(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
@@ -201,6 +220,7 @@ def _host_name() -> str:
 
 
 def _node(response: HTTPResponse) -> NodeState:
+    """Decode a response with a Node. Its Date header shows how far the host's clock is from the cluster's."""
     date = parsedate_tz(response.headers.get("Date"))
     server_time = datetime.fromtimestamp(mktime_tz(date), UTC) if date else None
     return node_state(json.load(response), server_time, datetime.now(UTC))
@@ -210,6 +230,7 @@ class _Connection(HTTPConnection):
     """A connection to the server of a context, with its proxy, server name and headers."""
 
     def __init__(self, access: Access, seconds: float) -> None:
+        """Prepare a connection to the API server in `access`. `seconds` is the timeout of each step."""
         self.default_port = HTTPS_PORT if access.tls else HTTP_PORT
         super().__init__(*host_and_port(access.context.server), timeout=seconds)
         self._access = access
@@ -220,6 +241,7 @@ class _Connection(HTTPConnection):
         self.sock = first_connection(self._open, self._seconds)
 
     def _open(self) -> socket.socket:
+        """Make one attempt to connect to the API server, through the proxy and with TLS if these are set."""
         context = self._access.context
         tls = self._access.tls
         if context.proxy:
@@ -230,7 +252,10 @@ class _Connection(HTTPConnection):
         return tls.wrap_socket(plain, server_hostname=context.tls_server_name or self.host) if tls else plain
 
     def ask(self, path: str, patch: Mapping[str, Any] | None) -> HTTPResponse:
-        """Send a merge patch, or a GET if `patch` is None, and return the response."""
+        """Send a merge patch, or a GET if `patch` is None, and return the response.
+
+        A patch on a new connection gets a longer timeout, because an admission webhook may take 30 seconds.
+        """
         context = self._access.context
         body = None if patch is None else json.dumps(patch).encode()
         headers = [("Accept", "application/json"), ("User-Agent", NODE_AGENT), *context.headers]

@@ -15,6 +15,7 @@ def first_connection(connect: Callable[[], socket.socket], seconds: float) -> so
     """Call `connect` in a new thread each second, and return or raise the first result.
 
     Slow attempts go on while the later ones start.
+    After an outage that dropped packets, a new attempt succeeds sooner than the kernel's retransmission.
 
     Raises:
         TimeoutError: no attempt has ended after `seconds`.
@@ -23,6 +24,7 @@ def first_connection(connect: Callable[[], socket.socket], seconds: float) -> so
     decided = Lock()
 
     def attempt() -> None:
+        """Connect once. Only the first attempt to end delivers its result; a later one closes its socket."""
         result: socket.socket | Exception
         try:
             result = connect()

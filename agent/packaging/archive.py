@@ -38,7 +38,9 @@ start()
 
 
 def build() -> bytes:
-    """Return the archive. The same sources give the same bytes, on each system and with each Python.
+    """Return the agent as one runnable file: a shell launcher, and a zip of its sources and dependencies.
+
+    The same sources give the same bytes, on each system and with each Python.
 
     Raises:
         FivespotError: a package is not installed with its sources.
@@ -62,7 +64,10 @@ def build() -> bytes:
 
 
 def _own_modules() -> dict[str, bytes]:
-    """Return the sources of 5-Spot that the agent can import, by their path in the archive."""
+    """Return the sources of 5-Spot that the agent can import, by their path in the archive.
+
+    They are found by following the imports from the archive's start module, and include each parent package.
+    """
     files: dict[str, bytes] = {}
     pending = [_START]
     seen = {""}

@@ -118,6 +118,8 @@ def step(state: AgentState, event: events.Event, clocks: Clocks) -> StepResult:
     """Return the state after an event, and the actions to perform.
 
     The caller has to report the result of each action that has one, with exactly one event.
+    This is the agent's whole decision, and it does no I/O. First the handlers record the event in the state.
+    Then each plan compares the state with the desired one, and adds the actions for the difference.
     """
     before = state
     actions: list[Action] = []

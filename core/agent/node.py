@@ -96,12 +96,12 @@ class NodeState:
 
     @property
     def is_plain(self) -> bool:
-        """Whether it stays registered between two loans."""
+        """Whether the Node stays registered between two loans, unlike a Node of Cluster API."""
         return self.closed or bool(self.lent_since)
 
     @property
     def is_idle(self) -> bool:
-        """Whether it is closed, and has no pod that a request would end."""
+        """Whether the Node is closed, and has no pod that a reclaim request would end."""
         return self.closed and self.pods is not ClosedPods.STOPPABLE
 
     @property
@@ -139,6 +139,7 @@ def node_state(
     skew = skew if abs(skew) > _SAME_TIME else timedelta()
 
     def on_host(at: datetime | None) -> datetime | None:
+        """Convert a time from the cluster's clock to the host's, which may be wrong."""
         return later(at, -skew) if at is not None else None
 
     metadata = node["metadata"]
@@ -182,6 +183,10 @@ def node_state(
 
 
 def _cause_of_hold(copy: str) -> RequestCause:
+    """Return what has caused a hold, from the JSON copy of its request in the Node's annotation.
+
+    An unreadable copy counts as a request by hand.
+    """
     with suppress(ValueError, LookupError, TypeError):
         return cause_in(str(json.loads(copy)["reason"]))
     return RequestCause.BY_HAND
@@ -195,6 +200,7 @@ def identity_problem(name: str, host: HostIdentity, node: HostIdentity) -> str:
     """Return why the Node `name` is not the Node of this host, with the remedy; empty if it is.
 
     A value that one side does not know is not compared, except the boot id: without it, clones look alike.
+    This check keeps the agent from requesting another host back, as after a wrong --node-name.
     """
     for field, here, there in (
         ("machineID", host.machine_id, node.machine_id),
@@ -212,4 +218,5 @@ def identity_problem(name: str, host: HostIdentity, node: HostIdentity) -> str:
 
 
 def _difference(field: str, here: str, there: str) -> str:
+    """Return the part of a message that compares an id of this host (`here`) with the Node's (`there`)."""
     return f"its status.nodeInfo.{field} is {there or 'empty'}, and this host has {here or 'none'}"

@@ -367,5 +367,8 @@ class StepResult(NamedTuple):
 
 
 def with_urgent_sync(state: AgentState) -> AgentState:
-    """Return the state in which the next sync begins as soon as it may."""
+    """Return the state in which the agent reads or writes its Node without waiting for the regular interval.
+
+    Use it when a user or the host waits for the result. A call in flight and a short pause still come first.
+    """
     return attrs.evolve(state, sync=attrs.evolve(state.sync, is_urgent=True))

@@ -19,7 +19,10 @@ _JUST_NOW: Final = 3.0
 
 
 def is_fresh(state: AgentState, asked_at: float) -> bool:
-    """Whether a sync with the API server has finished that began at the uptime `asked_at` or later."""
+    """Whether a sync with the API server has finished that began at the uptime `asked_at` or later.
+
+    Only then does the agent know the Node as it was after a user's command.
+    """
     return state.sync.fresh_as_of >= asked_at
 
 
@@ -33,7 +36,7 @@ def was_requested(state: AgentState) -> bool:
 
 
 def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernetes: bool = False) -> Loan:
-    """Return what the agent knows about the loan.
+    """Return what the agent knows about the loan, from which the replies to `status` and `request` are made.
 
     Args:
         state: the state of the agent.
@@ -106,5 +109,9 @@ def _waiting_until(state: AgentState, clocks: Clocks) -> datetime | None:
 
 
 def _expects_loan(state: AgentState, clocks: Clocks) -> bool:
+    """Whether the host has yet to wake for an announced loan, outside the owner's keep.
+
+    Otherwise `status` says that the timer wakes the host only to read its Node.
+    """
     node = keeps.node_with_keep(state, clocks)
     return node is not None and any(clocks.now < it and not node.is_kept(it) for it in loan_alarms(node))

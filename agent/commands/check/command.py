@@ -81,7 +81,10 @@ def command(options: Options) -> None:
 
 
 def as_installed(options: Options, unit: str) -> Options:
-    """Return the options of the running command, with those of the agent's unit where none is given."""
+    """Return the options of the running command, with those of the agent's unit where none is given.
+
+    So `check` tests what the installed service uses. `unit` is the text of its systemd unit.
+    """
     given = [name.replace("_", "-") for name in attrs.fields_dict(Options) if is_given(name)]
     if os.environ.get("KUBECONFIG"):
         given.append("kubeconfig")
@@ -99,6 +102,10 @@ def as_installed(options: Options, unit: str) -> Options:
 
 
 def _config(options: Options, node: NodeState | None) -> AgentConfig:
+    """Return the program list to test: that of the file, or with --from-node that of the Node.
+
+    Raise FivespotError if it is missing, empty or invalid.
+    """
     if not options.from_node:
         return load_armed(options.config)
     if node is None:
@@ -117,7 +124,10 @@ def _configuration(options: Options, config: AgentConfig | FivespotError) -> Ite
 def _processes(
     options: Options, config: AgentConfig, node: NodeState | None, matches: dict[int, str]
 ) -> Iterator[str]:
-    """Yield the lines of the test `processes`. Add each matching pattern to `matches`, by process id."""
+    """Yield the lines of the test `processes`. Add each matching pattern to `matches`, by process id.
+
+    The test fails if other users' processes are hidden. Its lines name each listed program that runs now.
+    """
     if problem := options.procfs.hidden_problem():
         raise FivespotError(problem)
     surveyed = survey(config, options.procfs)
@@ -143,7 +153,7 @@ def _read_node(options: Options) -> NodeState | None:
 
 
 def _detector(options: Options, config: AgentConfig) -> Iterator[str]:
-    """Test that the detector can be opened, and yield which one it is."""
+    """Test that the agent can notice new programs, and yield how: by the kernel's events, or by polling."""
     interval = config.poll_interval.total_seconds()
     detector = open_detector(options.choice, options.procfs, interval)
     detector.source.close()
@@ -162,6 +172,10 @@ def _logind(config: AgentConfig) -> Iterator[str]:
 def _obstacles(
     options: Options, config: AgentConfig, node: NodeState | None, matches: dict[int, str]
 ) -> list[str]:
+    """Return the warnings of `check`: what would keep this host from being lent, or defeat `ownerFirst`.
+
+    `matches` has the pattern of each running process that matches, by pid.
+    """
     from fivespot.agent.commands.check.desk import read_desk  # noqa: PLC0415 - saves memory in `run`
     from fivespot.agent.commands.check.owner_first import owner_first_warnings  # noqa: PLC0415 - the same
 

@@ -54,5 +54,9 @@ def read_desk(procfs: Procfs, node: NodeState | None, matches: Mapping[int, str]
 
 
 def _autosuspend_ignores_lock(procfs: Procfs) -> bool:
+    """Whether the daemon autosuspend runs, and its configuration does not mention 5-Spot.
+
+    It then ignores the agent's sleep lock, and suspends the host under its pods.
+    """
     is_told = b"5-Spot" in (read_file(Path(AUTOSUSPEND_CONFIG)) or b"")
     return not is_told and any(host_processes(procfs, AUTOSUSPEND))

@@ -52,6 +52,7 @@ _SERVICE_OPTIONS: Final = [it for it in run.command.params if it.opts[0].removep
 
 
 def _trigger_options(command: Callable[..., None]) -> Callable[..., None]:
+    """Add a flag to `install` for each trigger that an installation can turn on, such as --on-unlock."""
     for it in FLAG_TRIGGERS:
         text = f"{it.event.capitalize()} takes the machine back, as with reclaim.{it.field}."
         command = click.option(it.option, is_flag=True, help=f"{text} Writes {service.CONFIG}.")(command)
@@ -169,7 +170,12 @@ def install_command(
 
 
 def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
-    """Check the host, install the services, and print what runs now."""
+    """Check the host, install the services, and print what runs now.
+
+    `program` is the content of the agent's executable. The checks refuse files that systemd would hide from
+    the service, and a folder in which another user could replace the program. With `may_wait`, a first
+    installation on a host without Python keeps its files, but still raises FivespotError.
+    """
     flags = {name: value for name, value in new.options.items() if name != "while-labelled"}
     kubeconfig = flags.pop("kubeconfig", "")
     node_name = flags.pop("node-name", "")
@@ -239,7 +245,10 @@ def uninstall_command(host_root: str) -> None:
 
 
 def _file_for(programs: Sequence[str], triggers: tuple[Trigger, ...], *, from_cluster: bool) -> bytes:
-    """Return the configuration that --program and the options of triggers describe; empty without them."""
+    """Return the `reclaim.toml` that --program and flags such as --on-unlock describe; empty without them.
+
+    Raise UsageError if an entry is invalid, or if --config or --from-cluster names another list.
+    """
     if not (programs or triggers):
         return b""
     flag = "--program" if programs else triggers[0].option
@@ -259,7 +268,10 @@ def _file_for(programs: Sequence[str], triggers: tuple[Trigger, ...], *, from_cl
 
 
 def _service_options(values: dict[str, Any]) -> dict[str, str]:
-    """Return the options for `run` that a flag or a variable has set."""
+    """Return the options of `install` that the service's `run` gets, by name. A flag has an empty value.
+
+    Only those that a flag or a variable has set are returned, so that a default replaces no installed option.
+    """
     return {
         name.replace("_", "-"): "" if value is True else str(value)
         for name, value in values.items()
@@ -269,7 +281,11 @@ def _service_options(values: dict[str, Any]) -> dict[str, str]:
 
 @contextmanager
 def _on_host(root: str) -> Iterator[None]:
-    """Change this process's root folder to the host's. If the host refuses a write, name the remedy."""
+    """Permanently change this process's root folder to the host's, so that a pod can install on its host.
+
+    Raise FivespotError without root or systemd. An OSError in the block becomes a FivespotError with a
+    remedy.
+    """
     if os.geteuid() != 0:
         raise FivespotError(
             "only root can change the services of this host; use sudo, with the whole path of this program"

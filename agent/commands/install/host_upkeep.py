@@ -26,6 +26,8 @@ def manage(host_root: str, kubeconfig: str | None, node_name: str, flags: list[s
     """Keep the service as the cluster configures it, and repair it once a minute. It never returns.
 
     The service removes itself when the Node loses its label, because this pod may have ended by then.
+    This is the main loop of the DaemonSet's pod. It uninstalls the service if the list is empty, and leaves
+    an installation by hand alone. `flags` are further options for `install`.
     """
     telemetry = Telemetry(as_json=not sys.stderr.isatty())
     install = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled", *flags]
@@ -54,6 +56,7 @@ def manage(host_root: str, kubeconfig: str | None, node_name: str, flags: list[s
 
 
 def _stamps(host_root: str) -> list[object]:
+    """Return a stamp of each installed file of the agent, to notice when one is changed or removed."""
     return [file_stamp(Path(host_root, path.relative_to("/"))) for path in service.FILES]
 
 

@@ -22,6 +22,11 @@ class ActionQueue(Generic[A]):
     def __init__(
         self, name: str, perform: Callable[[A], Event | None], send: Callable[[Event], object]
     ) -> None:
+        """Create a queue whose own thread, called `name`, performs actions in order, so that no caller waits.
+
+        `perform` does one action, and `send` takes its result unless that is None. The thread starts with the
+        first action, which saves memory.
+        """
         self._perform = perform
         self._send = send
         self._queue: SimpleQueue[A | threading.Event] = SimpleQueue()
@@ -41,6 +46,7 @@ class ActionQueue(Generic[A]):
             reached.wait(seconds)
 
     def _run(self) -> None:
+        """Perform the queued actions, and send their results. A `threading.Event` is a mark of `flush`."""
         while True:
             item = self._queue.get()
             if isinstance(item, threading.Event):

@@ -23,13 +23,21 @@ class DelayLock:
     def __init__(
         self, send: Callable[[Event], object], supplies: Callable[[], Iterable[Mapping[str, str]]]
     ) -> None:
+        """Prepare to hold logind's lock that delays a suspend and a shutdown until the pods have ended.
+
+        `send` gets logind's signals about these as events. `supplies` reads the power supplies, so that an
+        event can say whether the host is on battery.
+        """
         self._send = send
         self._supplies = supplies
         self._lock: Inhibitor | None = None
         self._is_following = False
 
     def perform(self, call: SetDelayLock) -> DelayLockAnswered:
-        """Take or release the lock. Subscribe to logind's signals first, so that none is missed."""
+        """Take or release logind's lock that delays a suspend and a shutdown, and return the result.
+
+        Subscribe to logind's signals first, so that none is missed.
+        """
         if self._lock is not None:
             self._lock.close()
             self._lock = None
@@ -48,7 +56,10 @@ class DelayLock:
         return DelayLockAnswered()
 
     def _follow(self, signals: Iterator["StopSignal"]) -> None:
-        """Send each signal as an event, and `StopSignalsLost` when the connection ends."""
+        """Send an event when logind begins or ends a suspend or a shutdown. This runs in a thread of its own.
+
+        When the connection ends, send `StopSignalsLost`. The next lock then subscribes again.
+        """
         with suppress(FivespotError):
             for signal in signals:
                 if signal.begins:

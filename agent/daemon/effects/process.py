@@ -13,6 +13,7 @@ def log_or_exit(telemetry: Telemetry, action: Log | SetProblem | Exit) -> None:
     """Write a log line, set a problem for /readyz, or end the process.
 
     One thread does all of these, so that the reason for an exit is logged before the exit.
+    SIGUSR1 makes the agent exit with the status on which its systemd unit uninstalls it.
     """
     match action:
         case Log():
@@ -32,11 +33,15 @@ class KubernetesSearch:
     """Finds a process of a kubelet or a pod. While the one found last still runs, it reads no other."""
 
     def __init__(self, procfs: Procfs) -> None:
+        """Prepare to search /proc for a kubelet or a pod. The process in `_last` is tried first."""
         self._procfs = procfs
         self._last: NamedProcess | None = None
 
     def perform(self, _action: FindKubernetes) -> KubernetesSearched:
-        """Search for a kubelet or a pod, and return the result as an event."""
+        """Search for a kubelet or a pod, and return the result as an event.
+
+        After its host has left the cluster, the agent removes itself only when there is none.
+        """
         self._last = self._procfs.kubernetes_process(self._last)
         if self._last is None:
             return KubernetesSearched()

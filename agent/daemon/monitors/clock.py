@@ -20,7 +20,11 @@ def host_clocks() -> Clocks:
 
 
 def send_ticks(store: StateStore, scheduled: SimpleQueue[ScheduleTick]) -> NoReturn:
-    """Send a tick now, and then at the time that was scheduled last."""
+    """Send a `Tick` event now, and then at the time that was scheduled last, so that timed rules run.
+
+    After a tick, the next one comes within `_LONGEST_WAIT` unless another time is scheduled. So a sleep lock
+    also ends if all other threads hang.
+    """
     due_at = 0.0
     while True:
         uptime = store.clocks().uptime

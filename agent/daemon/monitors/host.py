@@ -26,7 +26,11 @@ class HostMonitor:
     processor_times: Callable[[], Mapping[str, float]]
 
     def check(self, state: AgentState, programs: Programs) -> HostChecked:
-        """Take the readings of the host, and return them as an event."""
+        """Return the state of the host as an event: listed programs, sessions and load.
+
+        This runs once a second. It also starts to follow logind if `onUnlock` needs that, and passes the Node
+        to the monitor of `ownerFirst`.
+        """
         if needs_sessions(state):
             self.sessions.start()
         self.memory.check(state.node)

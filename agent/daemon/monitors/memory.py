@@ -43,6 +43,12 @@ class MemoryMonitor:
     def __init__(
         self, store: StateStore, client: NodeClient, folder: Path, file: Path, telemetry: Telemetry
     ) -> None:
+        """Prepare the exchange of files with the service `owner-first`, which has no network.
+
+        `client` lists the Node's DaemonSet and static pods, which are written to `file`. The service's report
+        of a memory shortage is read from its state `folder`, and sent to `store` for the heartbeat. The
+        thread starts only when there is a Node and that folder.
+        """
         self._store = store
         self._client = client
         self._folder = folder
@@ -64,6 +70,8 @@ class MemoryMonitor:
         """Tell the thread if the Node's loan has changed. During a loan, also read the shortage report.
 
         The thread reads that report too, but it may be waiting for a list of pods.
+        The thread then lists the Node's pods again. The report is that of `owner-first`, about the host's
+        memory.
         """
         if node is not self._node:
             self._node = node
@@ -92,12 +100,17 @@ class MemoryMonitor:
         return words
 
     def _run(self) -> None:
+        """Keep exchanging files with `owner-first`: often during a loan, and at once when it changes."""
         while True:
             self._changed.wait(_CHECK if self._loan else _IDLE_CHECK)
             self._poll()
 
     def _poll(self) -> None:
-        """Read the shortage report, and list the pods if that is due."""
+        """Read the memory shortage that `owner-first` reports, and list the Node's pods if that is due.
+
+        A changed loan makes the list due at once. A changed report makes it due soon, because the report may
+        name a DaemonSet's pod that has started since the last list.
+        """
         if self._changed.is_set():
             self._changed.clear()
             self._schedule = ListSchedule()
@@ -109,7 +122,11 @@ class MemoryMonitor:
             self._schedule = self._schedule.after_list(self._store.clocks().awake, succeeded=succeeded)
 
     def _list(self) -> bool:
-        """List the Node's own pods, and write them to the file. Return whether that has worked."""
+        """Tell `owner-first` the Node's DaemonSet and static pods, which it ends last.
+
+        Return whether that has worked. Whether the Node is closed (an empty `_loan`) is written first,
+        because the list may fail. Without a Node, no pods are listed. A failure is reported as a warning.
+        """
         before = read_own_pods(self._file)
         problem = ""
         own = attrs.evolve(before, closed=self._loan == "")
@@ -125,5 +142,6 @@ class MemoryMonitor:
         return not problem
 
     def _write(self, before: OwnPods, own: OwnPods) -> None:
+        """Write the file that names the Node's own pods for `owner-first`, if its content has changed."""
         if own != before:
             write_state(self._file, own.encoded())

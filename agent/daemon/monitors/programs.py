@@ -59,6 +59,12 @@ class Programs:
     def __init__(
         self, procfs: Procfs, config: AgentConfig, telemetry: Telemetry, report: Callable[[str, str], bool]
     ) -> None:
+        """Prepare to match the host's processes with the program list in `config`.
+
+        `report` takes the reason and the executable of a match. If it returns False, the next scan calls it
+        again. `_late` has the reads of /proc that are still running, `_counted` the processes that match, and
+        `_undecided` the pids to read again.
+        """
         self._procfs = procfs
         self._telemetry = telemetry
         self._report = report
@@ -78,17 +84,20 @@ class Programs:
 
     @property
     def has_unread(self) -> bool:
-        """Whether `proceed` would read a process of the scan."""
+        """Whether the scan can read another process now: one is left, a worker is free, and no pause runs."""
         return bool(self._unread) and len(self._late) < MAX_WORKERS and time.monotonic() >= self._paused_until
 
     @property
     def is_done(self) -> bool:
-        """Whether every process of the scan, and every announced one, has been matched."""
+        """Whether no process of the scan is left to read, and no slow read of /proc is still running."""
         return not (self._unread or self._late)
 
     @property
     def waits_since(self) -> float:
-        """The monotonic time at which the oldest unfinished reading began. Any thread may ask."""
+        """The monotonic start of the oldest unfinished read of /proc, which reveals a hang; else infinity.
+
+        Any thread may ask.
+        """
         return min((it.job.begun for it in self._late), default=math.inf)
 
     @property
@@ -107,12 +116,19 @@ class Programs:
         }
 
     def report_again(self) -> None:
-        """Make the next scan report all matching processes, also those that were reported before."""
+        """Make the next scan report all matching processes, also those that were reported before.
+
+        A program that already runs has to request the host again when a loan begins.
+        """
         for counted in self._counted.values():
             counted.reported = False
 
     def begin_scan(self, *, whole: bool) -> None:
-        """Begin a scan of all processes, or of those that are due. It includes the rest of the last one."""
+        """Begin a scan of all processes, or of those that are due. It includes the rest of the last one.
+
+        Due are the new, the matching and the undecided processes, and some older ones in turn. Processes that
+        have ended are forgotten. `proceed` does the reading.
+        """
         self._scan = scan = next_scan(self._scan, self._procfs.pids())
         self._counted = {pid: it for pid, it in self._counted.items() if pid in scan.listed}
         self._hanging = {pid: it for pid, it in self._hanging.items() if pid in scan.listed}
@@ -131,7 +147,11 @@ class Programs:
             self.examine(self._unread.pop(), announced=False)
 
     def examine(self, pid: int, *, announced: bool) -> None:
-        """Match one process, and report a new match. If the read is slow, `proceed` handles it later."""
+        """Match one process, and report a new match. If the read is slow, `proceed` handles it later.
+
+        `announced`: the kernel has just reported the exec of this process, so it counts even if it has ended
+        by now.
+        """
         counted = self._counted.get(pid)
         earlier = counted.earlier if counted else None
         examine = functools.partial(
@@ -153,7 +173,12 @@ class Programs:
         return False
 
     def _take(self, reading: _Reading) -> None:
-        """Record the result of a finished read. If the program list has changed since, read again."""
+        """Record the result of a finished read. If the program list has changed since, read again.
+
+        A match is remembered and reported, and a miss forgets the process. An undecided or hanging one is
+        read again by the next scan. `_spared` has the processes that their arguments have excluded, so that a
+        later hang does not make them count by their name.
+        """
         if reading.matcher is not self._matcher:
             self.examine(reading.pid, announced=reading.announced)
             return
@@ -177,7 +202,11 @@ class Programs:
             self._counted.pop(facts.pid, None)
 
     def _count(self, facts: ProcessFacts, hit: Hit) -> None:
-        """Remember a matching process. Report and log it, unless that was done before."""
+        """Remember a matching process. Report and log it, unless that was done before.
+
+        The report requests the host back. If it cannot lead to a request now, the next scan repeats it. After
+        its first report a scan pauses, so that the thread that sends the request gets the interpreter.
+        """
         at = datetime.now(UTC)
         counted = self._counted.get(facts.pid)
         if counted is None or counted.started != facts.started:
@@ -194,6 +223,7 @@ class Programs:
         )
 
     def _log_hang(self, facts: ProcessFacts) -> None:
+        """Warn once for each process whose read from /proc hangs. Stop after `_MAX_LOGGED` processes."""
         if self._hanging.get(facts.pid) == facts.started:
             return
         self._hanging[facts.pid] = facts.started

@@ -48,6 +48,12 @@ class Watcher:
         host: HostMonitor,
         telemetry: Telemetry,
     ) -> None:
+        """Prepare the main loop, which sends matching programs and the host's readings to `store` as events.
+
+        `file` has the program list; None if that comes from the Node. `choice` selects the detector of new
+        programs: the kernel's events, or polling. `host` reads the sessions and the load. Raise
+        DetectorUnavailable if the chosen detector does not work.
+        """
         self.scans: deque[BeginScan] = deque()
         """The scans that the decision has asked for."""
         self._store = store
@@ -63,7 +69,10 @@ class Watcher:
         self._detector = self._open_detector()
 
     def run(self) -> NoReturn:
-        """Watch until an exception, such as the SystemExit of a signal."""
+        """Match each program that starts, and check the host once a second. Only an exception ends this.
+
+        The SystemExit of a signal is such an exception.
+        """
         try:
             while True:
                 if self._store.clocks().awake >= self._check_at:
@@ -78,13 +87,20 @@ class Watcher:
         self._host.sessions.stop()
 
     def scan_once(self) -> None:
-        """Match every process that runs now, without the triggers."""
+        """Match every process that runs now, for `run --once`. Triggers such as an unlock are not read.
+
+        The empty `HostChecked` makes the decision ask for its first scan.
+        """
         self._store.send(HostChecked())
         self._begin_scans()
         self.finish_scan()
 
     def check(self) -> None:
-        """Send a changed program list and the host's readings, and begin the scans that result."""
+        """Send a changed program list and the host's readings, and begin the scans that result.
+
+        This runs once a second. If the agent polls only because the kernel's events were unavailable, it also
+        tries those again from time to time.
+        """
         now = self._store.clocks().awake
         self._check_at = now + _CHECK_INTERVAL
         if self._choice is Choice.AUTO and self._detector.name is Choice.POLL and now >= self._retry_at:
@@ -97,6 +113,7 @@ class Watcher:
         """Match the next program that starts, and then one process of a scan.
 
         A scan must not delay the events, because a program may run for only a millisecond.
+        If the kernel has dropped events, the decision starts a scan of all processes instead.
         """
         source = self._detector.source
         try:
@@ -117,19 +134,28 @@ class Watcher:
             self._scan_next()
 
     def _longest_wait(self) -> float:
+        """Return how long to wait for a new program: not at all, or briefly, while reads are left to do."""
         if self._programs.has_unread:
             return 0
         return _CHECK_INTERVAL if self._programs.is_done else JOB_WAIT
 
     def _report(self, reason: str, executable: str) -> bool:
-        """Send a match. Return False if it cannot lead to a request now, and has to be reported again."""
+        """Tell the decision that a listed program runs.
+
+        Return False if that cannot lead to a request now, so that the next scan reports the program again.
+        """
         return expects_request(self._store.send(Matched(reason, executable)))
 
     def _check_file(self) -> None:
+        """If the file with the program list has changed, send its content or its error to the decision."""
         if self._file is not None and self._file.has_changed():
             self._store.send(read_config(self._file.load))
 
     def _begin_scans(self) -> None:
+        """Start the scans of the processes that the decision has asked for, each with its program list.
+
+        If the agent polls and the list has another poll interval, reopen the detector with that interval.
+        """
         while self.scans:
             scan = self.scans.popleft()
             before = self._config
@@ -155,12 +181,17 @@ class Watcher:
             self._store.send(ScanFinished(hidden=hidden, owner_first=self._host.memory.is_owner_first()))
 
     def _open_detector(self) -> Detector:
+        """Open the source of new programs, the kernel's events or polling, and report which one it is.
+
+        Also set when to try the kernel's events again, in case `auto` has fallen back to polling.
+        """
         self._retry_at = self._store.clocks().awake + _DETECTOR_RETRY
         detector = open_detector(self._choice, self._procfs, self._config.poll_interval.total_seconds())
         self._telemetry.use_detector(detector.name, detector.reason)
         return detector
 
     def _replace_detector(self) -> None:
+        """Reopen the source of new programs, to retry the kernel's events or to apply a new poll interval."""
         previous = self._detector
         self._detector = self._open_detector()
         previous.source.close()

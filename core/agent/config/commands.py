@@ -41,7 +41,11 @@ class EntryPattern:
 
 
 def origins(entries: Iterable[str]) -> tuple[EntryPattern, ...]:
-    """Return the pattern of each entry, in order. Blanks around an entry are ignored."""
+    """Convert each entry of `killIfCommands` to a pattern for the agent's `reclaim.toml`, in order.
+
+    Each result names the list that gets the pattern, and explains what it matches or why it is left out.
+    Blanks around an entry are ignored.
+    """
     return tuple(_origin(entry) for entry in entries)
 
 
@@ -81,22 +85,34 @@ def render(config: AgentConfig, entries: Sequence[EntryPattern] = ()) -> str:
 
 
 def installed_file(config: AgentConfig) -> bytes:
-    """Return the `reclaim.toml` of `5spot-agent install --program`."""
+    """Return the `reclaim.toml` of `5spot-agent install --program`.
+
+    Its first line has a checksum of the rest, so that a later `install` does not overwrite an edited file.
+    """
     body = render(config).encode(errors="surrogateescape")
     return _header(body) + body
 
 
 def is_installed_file(text: bytes) -> bool:
-    """Whether this is a result of `installed_file`, and has not been edited."""
+    """Whether `install` has generated this `reclaim.toml`, and the checksum in its first line still fits.
+
+    Only such a file may be overwritten: any other one has a person's edits.
+    """
     return text.startswith(_header(text.partition(b"\n")[2]))
 
 
 def _header(body: bytes) -> bytes:
+    """Return the first line of a generated `reclaim.toml`. Its checksum of `body` reveals a later edit."""
     checksum = zlib.crc32(body)
     return b"# Written by `5spot-agent install`, which replaces it unless it was edited (%08x).\n" % checksum
 
 
 def _origin(entry: str) -> EntryPattern:
+    """Convert one entry of `killIfCommands` to a pattern, and choose its list in `reclaim.toml`.
+
+    An invalid entry gets no list. Only an entry with `except:`, `exact:` or `nocase:` goes to `programs`,
+    because old agents refuse that key.
+    """
     pattern = read_entry(entry)
     if pattern.fault:
         reason = f"cannot be looked for: {pattern.fault}"
@@ -123,6 +139,7 @@ def _meaning(pattern: Pattern) -> str:
 
 
 def _patterns(entries: Sequence[EntryPattern], destination: Destination) -> tuple[str, ...]:
+    """Return the patterns that belong in one list of `reclaim.toml`, in order and without repeats."""
     return tuple(dict.fromkeys(each.pattern for each in entries if each.destination is destination))
 
 

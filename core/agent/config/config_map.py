@@ -42,12 +42,20 @@ def for_older_agents(text: str) -> str:
 
 
 def with_known_keys(text: str) -> str:
-    """Undo `for_older_agents` for the keys that this release knows. Those of later releases stay comments."""
+    """Uncomment the keys in the controller's `reclaim.toml` that this release knows.
+
+    The controller writes newer keys as comments (`for_older_agents`), because an agent refuses a file with an
+    unknown key. Keys of later releases stay comments.
+    """
     return _KNOWN_KEY.sub("", text)
 
 
 def data_for(text: str) -> dict[str, str]:
-    """Return the `data` of the ConfigMap for the text of a configuration."""
+    """Return the `data` of the agent's ConfigMap for a `reclaim.toml`, in a form that all releases accept.
+
+    Old agents refuse the key `programs`. So a text with that key is stored under `FULL_KEY`, and the usual
+    key gets a simpler list that matches at least the same processes.
+    """
     text = for_older_agents(text)
     config = _parsed(text)
     if config is None or not config.programs:
@@ -57,10 +65,11 @@ def data_for(text: str) -> dict[str, str]:
 
 
 def text_in(data: Mapping[str, Any]) -> str:
-    """Return the configuration in the `data` of a ConfigMap; empty if there is none.
+    """Return the `reclaim.toml` that the agent should use from its ConfigMap's `data`; empty without one.
 
     The full text counts only while `reclaim.toml` agrees with it: after a rollback, an older controller
     updates only that key.
+    `common` is the simplified text for agents of all releases, and `full` has all entries.
     """
     common = data.get(AGENT_CONFIG_KEY)
     full = data.get(FULL_KEY)
@@ -71,7 +80,11 @@ def text_in(data: Mapping[str, Any]) -> str:
 
 
 def widened(config: AgentConfig) -> AgentConfig:
-    """Return a configuration without `programs` that matches every process which `config` matches."""
+    """Return a configuration without `programs` that matches every process which `config` matches.
+
+    It is for old agents, which refuse that key. Exceptions and `exact:` are dropped, so such an agent may
+    request the host too often, but misses no program of the owner.
+    """
     wanted = [pattern for pattern in config.patterns if not pattern.exception]
     return attrs.evolve(
         config,

@@ -12,6 +12,8 @@ def list_digest(config: AgentConfig) -> str:
     """Return a digest of the patterns of a configuration.
 
     It ignores their order, comments and other keys, because a person may write the same list by hand.
+    The agent puts it into its heartbeat, so that the controller can tell whether the agent uses the right
+    list.
     """
     entries = sorted({pattern.entry for pattern in config.patterns})
     return f"{zlib.crc32(json.dumps(entries).encode()):08x}"
@@ -22,6 +24,8 @@ def confirmation(text: str) -> Heartbeat:
     """Return the heartbeat of a healthy agent with this `reclaim.toml`.
 
     Raise InvalidConfig if the agent would refuse the text.
+    The controller compares its digest with that in the Node's heartbeat, to learn whether the agent uses this
+    list.
     """
     config = parse(text.encode())
     return Heartbeat(digest=list_digest(config), fulfilled=frozenset(config.triggers))

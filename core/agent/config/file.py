@@ -34,6 +34,7 @@ class InvalidConfig(InvalidSpec):
     """
 
     def __init__(self, line: int, field: str, value: Any, remedy: str) -> None:
+        """Record which `value` of which `field` is wrong, and how to fix it. `line` is 0 if it is unknown."""
         super().__init__(field, value, remedy)
         self.line = line
         self.args = (line, field, value, remedy)
@@ -130,6 +131,10 @@ def parse(data: bytes) -> AgentConfig:
 
 
 def _text(data: bytes) -> str:
+    """Decode the bytes of `reclaim.toml`. Raise InvalidConfig if the file is too large, or is not UTF-8.
+
+    A byte order mark and Windows line ends are accepted.
+    """
     if len(data) > MAX_BYTES:
         raise InvalidConfig(0, "", f"a file of {len(data)} bytes", f"write at most {MAX_BYTES}")
     try:
@@ -141,6 +146,7 @@ def _text(data: bytes) -> str:
 
 
 def _document(text: str) -> dict[str, Any]:
+    """Parse TOML. Turn each error of tomllib into an InvalidConfig, with the wrong line if it is known."""
     try:
         return tomllib.loads(text)
     except RecursionError:
@@ -162,6 +168,11 @@ class _File:
     places: Mapping[Place, int]
 
     def refused(self, key: str, value: object, remedy: str, *, entry: int | None = None) -> InvalidConfig:
+        """Return the error for an invalid `value` of a top-level `key`, with its line in the file.
+
+        `entry` is the index of the value, if the key has a list. `remedy` tells the user what to write
+        instead.
+        """
         line = self.places.get((key, entry), self.places.get((key, None), 0))
         return InvalidConfig(line, key if entry is None else f"{key}[{entry}]", value, remedy)
 
@@ -171,6 +182,7 @@ class _File:
                 raise self.refused(key, value, f"there is no such key; there are {', '.join(KEYS)}")
 
     def patterns(self, key: str) -> tuple[Pattern, ...]:
+        """Return the patterns in the program list `key`, without repeats, or raise InvalidConfig."""
         found = self.document.get(key, [])
         if not isinstance(found, list):
             raise self.refused(key, found, 'write a list of strings, such as ["java"]')
@@ -180,6 +192,7 @@ class _File:
         return tuple(dict.fromkeys(map(_LISTS[key], found)))
 
     def refuse_too_many(self) -> None:
+        """Raise InvalidConfig, at the first surplus entry, if the lists together have too many programs."""
         lists = [key for key in _LISTS if isinstance(self.document.get(key), list)]
         entries = [(key, index) for key in lists for index in range(len(self.document[key]))]
         if len(entries) > MAX_PATTERNS:
@@ -188,6 +201,7 @@ class _File:
             raise self.refused(key, f"{len(entries)} patterns", remedy, entry=entry)
 
     def interval(self, key: str) -> timedelta:
+        """Return the poll interval in `key`, or its default. Raise InvalidConfig if it is invalid."""
         value = self.document.get(key)
         if value is None:
             return AgentConfig().poll_interval
@@ -196,12 +210,14 @@ class _File:
         return timedelta(milliseconds=value)
 
     def scope(self, key: str) -> Scope:
+        """Return which processes count, by default all but those of pods. Raise InvalidConfig for a typo."""
         value = self.document.get(key, Scope.HOST)
         if not isinstance(value, str) or value not in list(Scope):
             raise self.refused(key, value, 'write "host" (all but pods) or "all"')
         return Scope(value)
 
     def group(self, key: str) -> str:
+        """Return the name or number of the Unix group in `key`, which may run `5spot-agent request`."""
         value = self.document.get(key, AgentConfig().request_group)
         if type(value) not in (str, int) or not re.fullmatch(r"\w[\w .@$-]{0,255}", str(value)):
             raise self.refused(key, value, 'write the name or the number of a group, such as "users"')
@@ -215,7 +231,10 @@ class _File:
 
 
 def _command(text: str) -> Pattern:
-    """Parse an entry of `match_commands`, with its prefixes: as a name, `exact:code` would never match."""
+    """Parse an entry of `match_commands`. Without a prefix, it is always the name of a program.
+
+    Prefixes such as `exact:` apply here as in `killIfCommands`: as a name, `exact:code` would never match.
+    """
     pattern = read_entry(text)
     return pattern if pattern.qualifiers or text.lstrip().startswith(ARGV_PREFIX) else Pattern(pattern.text)
 

@@ -35,7 +35,11 @@ _QUOTE: Final = re.compile(r"""(?<!\w)["']|["'](?!\w)|\\(?=[ .])""")
 
 @functools.lru_cache(maxsize=256)
 def mistakes(entries: tuple[str, ...]) -> tuple[tuple[int, str], ...]:
-    """Return each doubtful entry's index, mistake and remedy. Any text is valid after `argv:`."""
+    """Find the entries of a program list that will not match what their author means, such as `java*`.
+
+    Return the index of each, and a warning with the mistake and its remedy. The text after `argv:` is never
+    taken for a typing mistake.
+    """
     patterns = [read_entry(entry) for entry in entries]
     exceptions = [pattern for pattern in patterns if pattern.exception]
     doubtful = []
@@ -71,7 +75,11 @@ def may_be_list(entry: str) -> bool:
 
 
 def _listed(text: str) -> list[str]:
-    """Split a text that looks like a list of programs. Return any other text as the only item."""
+    """Split an entry that looks like several programs, such as `java, excel`, so that a warning names each.
+
+    Return any other text as the only item. A conjunction splits the text only once, and not inside a path,
+    the arguments of a command, or a title.
+    """
     has_option = _OPTION.search(text) is not None
     if _PUNCTUATION.search(text) and (", " in text or "\n" in text or not has_option):
         return _PUNCTUATION.split(text)
@@ -92,20 +100,29 @@ def _listed(text: str) -> list[str]:
 
 
 def _as_typed(text: str) -> str:
-    """Return a text without what word processors, web pages and East Asian keyboards put into it."""
+    """Return a text without what word processors, web pages and East Asian keyboards put into it.
+
+    Such characters come with pasted entries, and keep them from matching any program.
+    """
     visible = "".join(letter for letter in text if unicodedata.category(letter) != "Cf")
     narrow = _FULL_WIDTH.sub(lambda found: unicodedata.normalize("NFKC", found[0]), visible)
     return _LONG_DASH.sub("-", _CURLY_QUOTE.sub("", narrow))
 
 
 def _cancels(exception: Pattern, pattern: Pattern) -> bool:
-    """Whether an exception has the same text as a pattern, and excludes all that the pattern matches."""
+    """Whether an exception has the same text as a pattern, and excludes all that the pattern matches.
+
+    Such a pattern can never request the host, which deserves a warning.
+    """
     as_wide = exception.exact <= pattern.exact and exception.ignore_case >= pattern.ignore_case
     return as_wide and (exception.text, exception.in_command_line) == (pattern.text, pattern.in_command_line)
 
 
 def _corrected(pattern: Pattern) -> list[str]:
-    """Return entries without any mistake that mean what the pattern seems to mean."""
+    """Return the entries that a warning suggests instead of a mistyped pattern; none without a good guess.
+
+    Each suggestion is checked again, because an entry may have several mistakes.
+    """
     why, texts = _mistake(pattern)
     if not why:
         return [] if pattern.fault else [pattern.entry]
@@ -113,7 +130,11 @@ def _corrected(pattern: Pattern) -> list[str]:
 
 
 def _mistake(pattern: Pattern) -> tuple[str, list[str]]:
-    """Return the first mistake, and the texts to write instead. The mistake is empty if there is none."""
+    """Return the first typing mistake in a pattern of the program list, and the texts to write instead.
+
+    Examples are a wildcard, an unknown prefix, and several programs in one entry. The mistake is empty if
+    there is none.
+    """
     text = pattern.text
     if _REMARK.search(text) and not _OPTION.search(text):
         return "the comment is a part of this entry", [_REMARK.split(text)[0]]

@@ -35,7 +35,11 @@ def listed_in(text: str) -> AgentConfig:
 
 
 def parse_listed(text: str) -> AgentConfig:
-    """Return the list in a Node's annotation. Raise NothingToMatch without one, or UnusableConfig."""
+    """Parse the program list that the controller has written into an annotation of the agent's Node.
+
+    Raise NothingToMatch if the text is empty or names no program or trigger, and UnusableConfig if it is
+    invalid. Both errors have a remedy for the user.
+    """
     if not text:
         raise NothingToMatch(NO_LIST)
     try:

@@ -42,13 +42,13 @@ class Pattern:
 
     @property
     def qualifiers(self) -> str:
-        """Its prefixes, without `argv:`."""
+        """Which of the prefixes `except:`, `exact:` and `nocase:` apply, joined as in an entry."""
         applies = {EXCEPT: self.exception, EXACT: self.exact, NOCASE: self.ignore_case}
         return "".join(prefix for prefix, is_set in applies.items() if is_set)
 
     @property
     def entry(self) -> str:
-        """The shortest entry that means this pattern."""
+        """The shortest way to write this pattern in `killIfCommands`: with `argv:` only if that is needed."""
         short = f"{self.qualifiers}{self.text}"
         return short if read_entry(short) == self else f"{self.qualifiers}{ARGV_PREFIX}{self.text}"
 
@@ -74,7 +74,11 @@ class Pattern:
 
 
 def read_entry(entry: str) -> Pattern:
-    """Return an entry's pattern, which may have a `fault`. Blanks around it and after a prefix are cut."""
+    """Parse one entry of `killIfCommands`, such as `exact:java`, into its prefixes and its text.
+
+    A text that cannot be a program's name, such as a path, is searched in the command line. Blanks around the
+    entry and after a prefix are cut. The caller has to check the pattern's `fault`.
+    """
     rest = _QUALIFIERS.sub("", entry.strip(), count=1)
     qualifiers = entry.strip().removesuffix(rest)
     text = rest.removeprefix(ARGV_PREFIX).strip()

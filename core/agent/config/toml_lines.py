@@ -19,9 +19,11 @@ Place = tuple[str, int | None]
 
 
 def lines(text: str) -> Mapping[Place, int]:
-    """Return the lines of the top-level keys, and of the entries of their lists, counted from 1.
+    """Return the line numbers, from 1, of a TOML text's top-level keys and of the entries of their lists.
 
     A table (`[name]`) or a dotted key counts as its first name.
+    Error messages need them, and tomllib does not report them. The result is indexed by `(key, index)`, and
+    by `(key, None)` for the key itself. The text must be valid TOML.
     """
     numbers: dict[Place, int] = {}
     line = 1
@@ -61,6 +63,7 @@ def quoted(text: str) -> str:
 
 
 def _escaped(match: re.Match[str]) -> str:
+    """Return the TOML escape sequence for the matched character."""
     character = match.group()
     return f"\\{character}" if character in '"\\' else f"\\u{ord(character):04X}"
 

@@ -16,7 +16,10 @@ The standard library has no public reader of certificates, and the static file c
 
 
 def node_name_in(pem: bytes) -> str:
-    """Return NAME if the first certificate is for `system:node:NAME`, else "". Damage raises ValueError."""
+    """Return NAME if the first certificate is for `system:node:NAME`, else "". Damage raises ValueError.
+
+    The agent learns the name of its Node this way, from the kubelet's client certificate.
+    """
     first = _PEM.search(pem)
     der = base64.b64decode(first[1]) if first else b""
     match = _COMMON_NAME.search(der)

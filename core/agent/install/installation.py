@@ -85,7 +85,12 @@ class Given:
 def installed(
     unit: str, *, file: bytes | None, last_list: bytes = b"", owner_first: bool = False, proxy: bytes = b""
 ) -> Installation | None:
-    """Return the installation that the files of a host describe; None if it has none."""
+    """Return the settings of the installed agent, so that `install` can keep them; None if none is installed.
+
+    `unit` is the text of its systemd unit, and `file` its `reclaim.toml`. `last_list` is its copy of the
+    Node's program list, and `proxy` its file of proxy variables. `owner_first` says whether that service is
+    installed.
+    """
     options = options_in(unit)
     if options is None and not owner_first:
         return None
@@ -104,6 +109,8 @@ def next_installation(old: Installation | None, given: Given, file: bytes | None
     """Return the settings after `install`. `file` is the host's present `reclaim.toml`, if it has one.
 
     A given list replaces all settings. Without one, only the given settings change.
+    `old` has the installed settings, and `given` the arguments of `install`. `was_the_pods` means that the
+    DaemonSet's pod has made the old installation.
 
     Raises:
         FivespotError: a generated list would replace a file that somebody else has written.
@@ -130,7 +137,11 @@ def next_installation(old: Installation | None, given: Given, file: bytes | None
 
 
 def kept_options(options: Mapping[str, str], given: Iterable[str]) -> dict[str, str]:
-    """Return the options of an installed service that stay, because no option in `given` replaces them."""
+    """Return the options of an installed service that stay, because no option in `given` replaces them.
+
+    `given` has the names of the options on the command line. `--detector` and `--poll` are one setting, so
+    either replaces both. Only the options in `_KEPT` ever stay.
+    """
     replaced = set(given)
     if replaced & _DETECTOR:
         replaced |= _DETECTOR
@@ -154,7 +165,10 @@ def foreign_program_warning(program: bytes | None) -> str:
 
 
 def losses(old: Installation, new: Installation) -> Iterator[str]:
-    """Yield a sentence for each protection or setting that only the old installation has."""
+    """Yield a sentence for each protection or setting that only the old installation has.
+
+    `install` prints these as warnings, because a new program list replaces all earlier settings.
+    """
     if old.owner_first and not new.owner_first:
         yield "the owner's processes no longer have precedence over pods; to keep that, add --owner-first"
     if new.text is not None:
@@ -191,6 +205,7 @@ def _beyond(one: AgentConfig, other: AgentConfig, *, exception: bool) -> str:
     """Return the entries of `one` that no entry of `other` covers, joined by commas.
 
     With `exception`, compare the exceptions instead of the wanted programs.
+    `install` uses this to warn of programs that a new list no longer looks for, and of new exceptions.
     """
     return ", ".join(
         it.entry

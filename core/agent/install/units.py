@@ -160,6 +160,7 @@ def options_in(unit: str) -> dict[str, str] | None:
     """Return the options that a unit gives to `run`, by name; None if it does not run this agent.
 
     A flag has an empty value. `kubeconfig` and `node-name` also come from the unit's variables.
+    `unit` is the text of the systemd unit. `install` and `check` read it to reuse the installed options.
     """
     options: dict[str, str] = {}
     for word in _words(unit, "Environment="):
@@ -179,7 +180,7 @@ def options_in(unit: str) -> dict[str, str] | None:
 
 
 def follows_node(unit: str) -> bool:
-    """Whether a unit runs an agent that takes its list from its Node."""
+    """Whether the text of a systemd unit runs an agent that reads its program list from its Node."""
     return FLAG.removeprefix("--") in (options_in(unit) or {})
 
 
@@ -211,7 +212,10 @@ def is_by_hand(unit: str) -> bool:
 
 
 def is_old_by_hand(unit: str) -> bool:
-    """Whether a unit is from a manual installation of 0.1.0, which passed --while-exists unasked."""
+    """Whether a unit is from a manual installation of 0.1.0, which passed --while-exists unasked.
+
+    The agent then ignores that option: it would remove itself when the host leaves its cluster.
+    """
     return (
         f"ExecStart={AGENT_PROGRAM} run --log-format text --while-exists ${{KUBECONFIG}}" in unit.splitlines()
     )

@@ -34,6 +34,9 @@ def command_line(
     """Return the forms of a command line in which a text is searched.
 
     `paths` are the paths of its executable. `fold` is applied to all texts, to ignore case if wanted.
+    The line is repeated with each path in place of the first argument, so that a pattern may use any of them.
+    With `mentions_only`, as for `grep java`, the arguments are about other programs, and a text has to begin
+    in the program's path.
     """
     line = fold(b" ".join(argv))
     arguments = line[len(fold(argv[0])) :] if argv else b""
@@ -47,6 +50,11 @@ class TextSearch:
     """One text, prepared to search many command lines. If it is `exact`, it matches only whole arguments."""
 
     def __init__(self, text: bytes, *, exact: bool) -> None:
+        """Prepare the search for one text of the program list in many command lines.
+
+        The regular expression bounds the text. With `exact`, it has to be whole arguments, but may leave out
+        the folder of the first. Otherwise the bounds apply only to a match that starts in the program's path.
+        """
         self._text = text
         if exact:
             before = rb"(?<![^ ])" if text.startswith(b"/") else rb"(?<![^ /])"
@@ -60,7 +68,10 @@ class TextSearch:
         self._may_name_program = b"/" in text or b" " in text
 
     def finds(self, line: CommandLine) -> bool:
-        """Whether the text is in the command line."""
+        """Whether the text is in a command line, as it was started or with another path of the program.
+
+        The other paths are tried only for a text with a slash or a blank, such as `/usr/bin/java -jar`.
+        """
         if self._text in line.searched and (not self._exact or self._bounded.search(line.searched)):
             return True
         return self._may_name_program and any(

@@ -19,6 +19,8 @@ class Earlier(NamedTuple):
 
         A launcher still counts after it has executed another program. A hit on a process title does not last:
         sshd changes its title back when the last terminal of a connection closes.
+        A hit is a match of the process with an entry of the program list. If the read of the arguments hangs,
+        a hit on the title stays.
         """
         only_title = self.hit.field is Field.ARGV and (facts.exe, facts.comm) == (self.exe, self.comm)
         return self.hit if facts.started == self.started and (facts.hangs or not only_title) else None

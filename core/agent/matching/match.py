@@ -81,6 +81,11 @@ class Matcher:
     """One configuration, prepared to match many processes."""
 
     def __init__(self, config: AgentConfig) -> None:
+        """Prepare the patterns of the program list, so that matching each process of the host is cheap.
+
+        Windows programs under Wine get a second set that ignores case. `_paths` has the absolute paths in
+        patterns by their file name, to recognize a program that was started through a symbolic link.
+        """
         self.config = config
         self._wanted, self._exceptions = _lists(config.patterns)
         self._for_windows = _lists([attrs.evolve(pattern, ignore_case=True) for pattern in config.patterns])
@@ -109,10 +114,11 @@ class Matcher:
         announced: bool = False,
         earlier: Hit | None = None,
     ) -> MatchResult:
-        """Return whether a process matches.
+        """Return whether a process is one of the owner's listed programs: a Hit, a Miss, or Undecided.
 
         A miss needs neither `cgroup` nor `lineage`. A hit without `cgroup` is undecided, and so is one
         without `lineage` if the agent has no cgroup of its own.
+        The caller reads an undecided process again. A Miss names the exclusion, if one applies.
 
         Args:
             facts: the process.
@@ -143,16 +149,26 @@ class Matcher:
         return attrs.evolve(hit, executable=one_line(executable))
 
     def by_name(self, facts: ProcessFacts) -> Hit | None:
-        """Match only a process's names and arguments, and ignore all exclusions. Return the hit, or None."""
+        """Match only a process's names and arguments, and ignore all exclusions. Return the hit, or None.
+
+        `5spot-agent match` uses this to name the pattern that an excluded process would have matched.
+        """
         wanted = self._for_windows[0] if facts.is_of_windows else self._wanted
         return _first_hit(wanted, facts, comm_is_old=False)
 
     def entries_of(self, hit: Hit) -> frozenset[Pattern]:
-        """Return the patterns that may have caused a hit. They differ only in their prefixes."""
+        """Return the patterns that may have caused a hit. They differ only in their prefixes.
+
+        After a change of the program list, the caller compares these to decide whether an earlier hit still
+        counts.
+        """
         return frozenset(it for it in self.config.patterns if it.text == hit.pattern and not it.exception)
 
     def words_in(self, arguments: Sequence[bytes]) -> Iterator[str]:
-        """Return the command patterns that occur in arguments as whole words. That alone is not a hit."""
+        """Yield the listed program names that are whole words in arguments, as `java` is in `sudo java`.
+
+        That alone is not a match. `5spot-agent match` shows it as a near miss.
+        """
         return (word for argument in arguments for group in self._wanted for word in group.words_in(argument))
 
 
@@ -160,6 +176,12 @@ class _Group:
     """The patterns that are compared in the same way."""
 
     def __init__(self, patterns: Sequence[Pattern], *, exact: bool, ignore_case: bool) -> None:
+        """Index patterns that share `exact` and `ignore_case`, for a fast comparison with each process.
+
+        `_commands` has the program names, and `_texts` the searches in the command line. `_longer` has the
+        names that the kernel cuts in `comm`. `_in_names` finds a name as a word in a file name, and
+        `_in_paths` in a whole path.
+        """
         self._exact = exact
         self._fold: Callable[[bytes], bytes] = _lower if ignore_case else bytes
         self._commands: dict[bytes, str] = {}
@@ -177,6 +199,11 @@ class _Group:
         self._in_paths = _words([name for name in self._commands if name not in runtimes])
 
     def hit(self, facts: ProcessFacts, *, comm_is_old: bool) -> Hit | None:
+        """Return the first of these patterns that matches a process, with the matching field; else None.
+
+        Try whole names, then words in paths (unless `exact`), then the command line. `comm_is_old`: the
+        process is in an exec, so its `comm` may still be that of the previous program, and is ignored.
+        """
         exe, operands = names_of(facts)
         if self._commands:
             comm = b"" if comm_is_old else self._fold(facts.comm)
@@ -188,7 +215,12 @@ class _Group:
         return self._by_argument(facts, exe) if self._texts else None
 
     def _by_name(self, facts: ProcessFacts, comm: bytes, exe: bytes, operands: Sequence[bytes]) -> Hit | None:
-        """Return a hit if a pattern equals the name of the executable, `comm`, or an interpreted program."""
+        """Return a hit if a pattern equals the name of the executable, `comm`, or an interpreted program.
+
+        `operands` are the scripts or modules that an interpreter runs. The kernel cuts `comm` to 15 bytes, so
+        a longer pattern also has to equal the name in the first argument, unless the read of the arguments
+        hangs.
+        """
         executable = self._fold(basename(exe))
         if pattern := self._named(executable):
             return Hit(pattern, Field.EXE)
@@ -205,6 +237,7 @@ class _Group:
         return None
 
     def _named(self, name: bytes) -> str | None:
+        """Return the pattern that equals a program's name, with or without an extension such as `.py`."""
         return self._commands.get(name) or self._commands.get(bare(name))
 
     def _by_word(self, exe: bytes, operands: Sequence[bytes]) -> Hit | None:
@@ -227,6 +260,7 @@ class _Group:
         )
 
     def words_in(self, argument: bytes) -> Iterator[str]:
+        """Yield the listed program names that occur in one argument as whole words, for a near miss."""
         for words in (self._in_paths, self._in_names):
             for match in words.finditer(self._fold(argument)) if words else ():
                 yield self._commands[match.group()]
@@ -247,12 +281,13 @@ def _spared(exceptions: Sequence[_Group], facts: ProcessFacts) -> Miss | Undecid
 
 
 def _lists(patterns: Sequence[Pattern]) -> tuple[list[_Group], list[_Group]]:
-    """Return the groups of wanted programs, and those of exceptions."""
+    """Split the patterns into wanted programs and `except:` entries, and prepare each part for matching."""
     wanted = [pattern for pattern in patterns if not pattern.exception]
     return _groups(wanted), _groups([pattern for pattern in patterns if pattern.exception])
 
 
 def _groups(patterns: Sequence[Pattern]) -> list[_Group]:
+    """Group the patterns by `exact` and `ignore_case`, so that each group is compared in one pass."""
     alike: dict[tuple[bool, bool], list[Pattern]] = {}
     for pattern in patterns:
         alike.setdefault((pattern.exact, pattern.ignore_case), []).append(pattern)
@@ -260,6 +295,10 @@ def _groups(patterns: Sequence[Pattern]) -> list[_Group]:
 
 
 def _first_hit(groups: Sequence[_Group], facts: ProcessFacts, *, comm_is_old: bool) -> Hit | None:
+    """Return the first match of a process with any group of patterns; None if there is none.
+
+    `comm_is_old`: the process is in an exec, so its `comm` may still name the previous program.
+    """
     for group in groups:
         if hit := group.hit(facts, comm_is_old=comm_is_old):
             return hit
@@ -267,6 +306,7 @@ def _first_hit(groups: Sequence[_Group], facts: ProcessFacts, *, comm_is_old: bo
 
 
 def _lower(text: bytes) -> bytes:
+    """Fold the case of a name for `nocase:`. Bytes that are not UTF-8 stay as they are."""
     if text.isascii():
         return text.lower()
     return text.decode(errors="surrogateescape").casefold().encode(errors="surrogateescape")
@@ -281,7 +321,10 @@ def _words(patterns: Sequence[bytes]) -> re.Pattern[bytes] | None:
 
 
 def names_of(facts: ProcessFacts) -> tuple[bytes, list[bytes]]:
-    """Return the executable's path (empty: unknown), and the programs that it interprets, in order."""
+    """Return the executable's path (empty: unknown), and the programs that it interprets, in order.
+
+    For `python3 train.py`, these are the path of Python and `[train.py]`. A pattern may name any of them.
+    """
     exe = undeleted(facts.exe) if facts.exe is not None else _claimed(facts.argv)
     operands: list[bytes] = []
     argv = facts.argv
@@ -303,7 +346,10 @@ def _claimed(argv: tuple[bytes, ...]) -> bytes:
 
 
 def mentions_only(facts: ProcessFacts, exe: bytes) -> bool:
-    """Whether the arguments name other programs, as for `sudo`, `less`, `kubectl`, `sh -c`, `busybox vi`."""
+    """Whether the arguments name other programs, as for `sudo`, `less`, `kubectl`, `sh -c`, `busybox vi`.
+
+    A pattern is then not searched in these arguments: `less /opt/app/run` does not run that program.
+    """
     name = basename(exe)
     kind = interpreter(name)
     if kind not in INTERPRETERS:
@@ -317,5 +363,6 @@ def mentions_only(facts: ProcessFacts, exe: bytes) -> bool:
 
 
 def _applet_mentions(applet: bytes, argv: tuple[bytes, ...]) -> bool:
+    """Whether the arguments of a busybox applet only name other programs, as for `vi` or `sh -c`."""
     name = basename(applet)
     return started(name, argv).from_code if is_shell(name) else only_mentions(name, b"")

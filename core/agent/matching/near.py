@@ -55,6 +55,12 @@ class NearMisses:
     """One configuration, prepared to explain many processes."""
 
     def __init__(self, config: AgentConfig) -> None:
+        """Prepare the real matcher, and looser ones that show why a process does not match.
+
+        Each looser one drops a restriction: case, the exclusion of pods and exceptions, or `exact:`.
+        `_longer` has the names that the kernel cuts in `comm`, and `_numbered` finds a name that a digit
+        follows.
+        """
         self._strict = Matcher(config)
         self._folded = Matcher(attrs.evolve(config, ignore_case=True))
         wanted = tuple(pattern for pattern in config.programs if not pattern.exception)
@@ -73,7 +79,10 @@ class NearMisses:
         ]
 
     def of(self, facts: ProcessFacts, itself: Itself = NOBODY) -> NearMiss | None:
-        """Return the near miss of a process; None if it matches, or resembles no pattern."""
+        """Return the pattern that a process almost matches, and why it does not, for `5spot-agent match`.
+
+        Return None if it matches, or resembles no pattern. `itself` identifies the agent's own processes.
+        """
         answer = self._strict.match(facts, itself)
         if answer == Miss(Exclusion.POD):
             why = Nearness.POD if facts.in_pod else Nearness.POD_DESCENDANT
@@ -94,10 +103,12 @@ class NearMisses:
 
     @staticmethod
     def _hit_of(matcher: Matcher, facts: ProcessFacts, itself: Itself, why: Nearness) -> NearMiss | None:
+        """Return a near miss with the reason `why` if a looser `matcher` matches the process; else None."""
         answer = matcher.match(facts, itself)
         return NearMiss(answer.pattern, why) if isinstance(answer, Hit) else None
 
     def _truncated(self, facts: ProcessFacts) -> NearMiss | None:
+        """Return a near miss if the process's `comm`, which the kernel cuts, begins a longer pattern."""
         found = next((pattern for start, pattern in self._longer if start == facts.comm), None)
         return NearMiss(found, Nearness.TRUNCATED) if found else None
 

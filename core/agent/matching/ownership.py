@@ -23,12 +23,15 @@ def is_borrowers(facts: ProcessFacts) -> bool:
     """Whether a process or one of its ancestors is in a pod.
 
     Docker in a privileged pod creates its groups beside `kubepods`, with the same paths as the owner's own.
+    Such a process is a borrower's, and does not show that the owner needs the host.
     """
     return facts.in_pod or any(map(is_pod_cgroup, facts.ancestor_cgroups))
 
 
 def is_system_job(facts: ProcessFacts, programs: Iterable[bytes], entry: str) -> bool:
     """Whether a process is a package's script, a cron job of the system, or a part of an upgrade.
+
+    Such a job runs without the owner, so it does not request the host even if it has a listed name.
 
     Args:
         facts: the process.

@@ -57,7 +57,10 @@ Event = Ack | Exec | Renamed
 
 
 def decode(message: bytes) -> Event | None:
-    """Return the event in a datagram; None for the events that the agent does not use."""
+    """Parse a datagram of the kernel's process connector: an exec, a new name, or a subscription's reply.
+
+    Return None for the events that the agent does not use, and for a datagram that is too short.
+    """
     if len(message) < _SHORTEST:
         return None
     (kind,) = _KIND.unpack_from(message, _EVENT_AT)
@@ -73,10 +76,11 @@ def decode(message: bytes) -> Event | None:
 
 
 def subscription(number: int, *, listen: bool) -> bytes:
-    """Return the message that starts or ends the events of this socket; the kernel answers it with an `Ack`.
+    """Return the netlink message that subscribes to the kernel's process events, or ends the subscription.
 
     It does not select kinds of events: with exec events alone, the reader wakes up later, and misses
     short-lived programs.
+    The kernel answers with an `Ack` that has `number` plus 1.
     """
     action = _KIND.pack(_LISTEN if listen else _IGNORE)
     length = _NETLINK.size + _CONNECTOR.size + len(action)

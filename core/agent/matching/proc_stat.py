@@ -39,7 +39,10 @@ class Stat:
 
 
 def parse_stat(text: bytes) -> Stat | None:
-    """Return the fields; None if the text lacks them. `comm` is in parentheses, and may contain some."""
+    """Parse the text of /proc/PID/stat; None if it is incomplete or malformed.
+
+    `comm` is in parentheses, and may contain some, so the other fields begin after the last one.
+    """
     opening = text.find(b"(")
     closing = text.rfind(b")")
     rest = text[closing + 1 :].split()
@@ -66,6 +69,7 @@ def is_orphan_of(ended: ProcessFacts, other: Stat, parent: Stat | None) -> bool:
     """Whether an ended process seems to have started the younger process `other`, whose parent is `parent`.
 
     The kernel gives an orphan to init or to the user's service manager. These are in another session.
+    A listed launcher that has ended still needs the host if it has left such a child.
     """
     adopted = parent is not None and parent.session != other.session
     return other.ppid == ended.pid or (adopted and other.group == ended.group)

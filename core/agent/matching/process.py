@@ -134,6 +134,8 @@ class Itself:
 def exclusive_cgroup(own: bytes, first: bytes) -> bytes | None:
     """Return the text of the agent's cgroup if only the agent is in it; None for a login session or the root.
 
+    Each process in such a cgroup is the agent's, and never counts as a program of the owner.
+
     Args:
         own: the text of /proc/self/cgroup.
         first: the text of /proc/1/cgroup. If a path in it begins with `/..`, the agent has a cgroup namespace
@@ -145,7 +147,10 @@ def exclusive_cgroup(own: bytes, first: bytes) -> bytes | None:
 
 
 def exclusive_exe(exe: bytes | None) -> bytes | None:
-    """Return the agent's executable; None if it is an interpreter, which other programs use too."""
+    """Return the agent's executable; None if it is an interpreter, which other programs use too.
+
+    A process that runs from the returned file is the agent's, and never counts as a program of the owner.
+    """
     return None if exe is None or interpreter(basename(exe)) in INTERPRETERS else exe
 
 

@@ -112,7 +112,10 @@ INTERPRETERS: dict[bytes, Grammar] = {
 
 
 def interpreter(name: bytes) -> bytes:
-    """Return the key in INTERPRETERS for a program's basename; the basename itself if there is none."""
+    """Return the key in INTERPRETERS for a program's basename; the basename itself if there is none.
+
+    It removes versions and variants: `python3.11` gives `python`, and `wine64` gives `wine`.
+    """
     if name in INTERPRETERS:
         return name
     if _WINE.fullmatch(name):
@@ -143,7 +146,10 @@ _CODE = Started(None, from_code=True)
 
 
 def started(name: bytes, argv: tuple[bytes, ...]) -> Started:
-    """Return what the interpreter `name` of INTERPRETERS runs with the command line `argv`."""
+    """Return what the interpreter `name` of INTERPRETERS runs with the command line `argv`.
+
+    For `python -u train.py`, that is `train.py`. The owner may list the script, and not its interpreter.
+    """
     if name == _WINE_NAME:
         return _started_by_wine(argv)
     if name == _BUSYBOX:
@@ -161,7 +167,11 @@ def _started_by_wine(argv: tuple[bytes, ...]) -> Started:
 
 
 def _read(name: bytes, grammar: Grammar, argv: tuple[bytes, ...]) -> Started:
-    """Skip an interpreter's options by its grammar, and return what it runs."""
+    """Skip an interpreter's options by its grammar, and return the script or module that it runs.
+
+    The result names no program if there is none, or if the code is on the command line or standard input. The
+    `NAME=value` arguments of `env` and the `@file` arguments of Java are skipped, too.
+    """
     at = 1
     size = len(argv)
     while at < size:
@@ -184,7 +194,11 @@ def _read(name: bytes, grammar: Grammar, argv: tuple[bytes, ...]) -> Started:
 
 
 def _option(grammar: Grammar, argv: tuple[bytes, ...], at: int) -> Started | int:
-    """Parse the option `argv[at]`. Return what it makes the interpreter run, else the next index to parse."""
+    """Parse the option `argv[at]`. Return what it makes the interpreter run, else the next index to parse.
+
+    `grammar` says which options contain code (`-c`), name the program (`-m`), or take a value that has to be
+    skipped. Single letters may be joined, as in `-Im`.
+    """
     argument = argv[at]
     if argument.startswith(b"--") or not grammar.clustered:
         option, equals, value = argument.partition(b"=")
@@ -212,7 +226,10 @@ def _option(grammar: Grammar, argv: tuple[bytes, ...], at: int) -> Started | int
 
 
 def _named(argv: tuple[bytes, ...], at: int, value: bytes) -> Started:
-    """Return the program that an option names, in the same argument or the next one."""
+    """Return the program that the option `argv[at]` names, as in `python -m pip`.
+
+    `value` is the text attached to the option. If it is empty, the next argument is the program.
+    """
     if value:
         return Started(value, (value, *argv[at + 1 :]))
     return Started(argv[at + 1], argv[at + 1 :]) if at + 1 < len(argv) else _NOTHING
@@ -240,7 +257,11 @@ _MENTIONING = _RUNTIMES | _LAUNCHERS | _READERS
 
 
 def only_mentions(name: bytes, comm: bytes) -> bool:
-    """Whether a program's arguments are about other programs: runtimes, launchers, viewers and editors."""
+    """Whether a program's arguments are about other programs: runtimes, launchers, viewers and editors.
+
+    `name` is the file name of its executable. A pattern is not searched in such arguments: `grep java` is not
+    Java.
+    """
     stem = name.partition(b".")[0]  # vim.basic, emacs-29.1
     return any(known in _MENTIONING for known in (name, stem, name.rstrip(_VERSION), comm))
 

@@ -27,10 +27,11 @@ class Scan:
 
 
 def next_scan(previous: Scan, pids: Sequence[int]) -> Scan:
-    """Return the scan after `previous`, for the sorted pids of all processes.
+    """Choose the processes that the next regular scan reads, from the sorted pids of all processes.
 
     A new process is read by two scans: the kernel announces no fork and no new title, and a program sets its
     title soon after its start. Older processes take turns.
+    So the cost of a scan does not grow with the number of old processes.
     """
     listed = frozenset(pids)
     new = listed - previous.listed

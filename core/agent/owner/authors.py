@@ -23,6 +23,7 @@ def ends_after(
 
     A privileged user shortens all ends. Other users change only their own end. Their first request adds no
     end if another user's end is later.
+    `ends` has each user's end time before this request. A privileged user is root, or in `request_group`.
     """
     running = {uid: end for uid, end in ends.items() if now < end}
     if asker.is_privileged:
@@ -33,5 +34,9 @@ def ends_after(
 
 
 def overruling_author(ends: Mapping[int, datetime], until: datetime) -> int | None:
-    """Return the user who keeps the host for longer than `until`; None if there is none."""
+    """Return the uid of the user whose keep ends last, if that is after `until`; else None.
+
+    `ends` has each user's end time. The reply to a `request --until` or `--cancel` names this user as the
+    reason why the host stays out for longer.
+    """
     return max((uid for uid, end in ends.items() if end > until), key=ends.__getitem__, default=None)

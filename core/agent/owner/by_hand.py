@@ -65,7 +65,11 @@ def answer_to_overruled(author: int, group: str) -> CommandReply:
 
 
 def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
-    """Return the reply to a `request` without `--until`."""
+    """Return the reply to a `request` without `--until`.
+
+    It succeeds if the cluster has the request, or none is needed. The lines say how far the request is, what
+    keeps the host out, and which pods no request stops. Times are in `zone`, by default that of the host.
+    """
     lines = _about_the_loan(loan, zone)
     kept = list(keep_lines(loan, zone))
     if loan.is_settled and loan.is_idle:
@@ -83,7 +87,11 @@ def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
 
 
 def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
-    """Return the reply to `request --until`."""
+    """Return the reply to `request --until`.
+
+    It succeeds only if the Node has the keep, and the host is requested or needs no request. The lines say
+    until when the host is kept, or why it is not.
+    """
     plain = loan.node is not None and loan.node.is_plain
     kept = list(keep_lines(loan, zone)) or [_NOT_KEPT if plain else _CANNOT_KEEP]
     ok = loan.is_settled and loan.is_kept and loan.waiting_until is None
@@ -96,12 +104,17 @@ def has_nothing_to_keep(loan: Loan, *, was_kept: bool) -> bool:
     """Whether `--until` has no effect, because the host is in no cluster.
 
     This is False if the host `was_kept` before: its Node will register again.
+    The caller then cancels the keep.
     """
     return loan.node is None and loan.is_settled and not was_kept
 
 
 def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> CommandReply:
-    """Return the reply to `request --cancel`."""
+    """Return the reply to `request --cancel`.
+
+    `before` and `loan` are the agent's knowledge before and after the command. It fails if the cancellation
+    has not reached the Node. The lines also say what else keeps the host from being lent.
+    """
     causes = other_causes(loan)
     if loan.waiting_until is not None:
         return CommandReply(ok=False, lines=[lent_line(loan), *keep_lines(loan, zone), *causes])

@@ -45,6 +45,9 @@ def was_lent(match: Match, node: NodeState, uptime: float) -> bool:
 
     A Node of Cluster API is lent from its creation, and a plain Node from `lent_since`.
     On a closed Node with pods of borrowers, each match counts.
+    A match is a cause to request the host, such as the start of a listed program. One from before the loan
+    must not end it. `match.uid` identifies the loan that the agent knew then, and `uptime` is the present
+    time.
     """
     waited = uptime - match.uptime
     if node.closed:
@@ -62,9 +65,11 @@ def was_lent(match: Match, node: NodeState, uptime: float) -> bool:
 def awaits_kubelet(
     match: Match, node: NodeState, host: HostIdentity, uptime: float, online_since: float
 ) -> bool:
-    """Whether to keep a match, because the Node still has the id of the previous boot.
+    """Whether a cause to request the host (`match`) has to wait, because the Node has the previous boot's id.
 
     `online_since`: the uptime at the first read after the last failure. Until then, no kubelet could report.
+    The agent writes no request to a Node whose ids differ from the host's. The match waits for a limited
+    time, and only if the other ids agree and a request would end pods.
     """
     after_report = attrs.evolve(node.identity, boot_id=host.boot_id)
     waited = uptime - max(match.uptime, online_since)

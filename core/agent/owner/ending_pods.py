@@ -32,6 +32,7 @@ class _Group(NamedTuple):
 
     @property
     def top(self) -> str:
+        """The first component of the control group's path, such as `system.slice`."""
         return self.path.split("/")[1]
 
 
@@ -42,6 +43,7 @@ def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list
 
     `enabled_service` is the kubelet's unit that starts at a boot, or empty. It counts if no running kubelet
     is in a unit of its own.
+    The owner needs these commands when no controller answers a request. The agent only prints them.
     """
     running = set(_services_with_kubelets(processes))
     services = {it for it in running if it.startswith(_OF_KUBELET)} or {enabled_service}
@@ -67,6 +69,7 @@ def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list
 
 
 def _kill_command(group: _Group) -> str:
+    """Return the shell command with which the owner kills all processes in the control group of the pods."""
     if group.path.endswith(".slice"):
         return f"sudo systemctl kill --signal=KILL {group.path.rpartition('/')[2]}"
     return f"grep -rh --include=cgroup.procs . {group.mount}{group.path} | xargs sudo kill -KILL"

@@ -46,7 +46,11 @@ class Keep:
     authors: tuple[tuple[int, float], ...] = ()
 
     def ends(self, node: NodeState | None, now: datetime, uptime: float) -> dict[int, datetime]:
-        """Return until when each user keeps the host, by uid and by the host's present clock."""
+        """Return until when each user keeps the host, by uid and by the host's present clock.
+
+        `authors` stores each user's end as seconds before the end of the whole keep. The caller needs the
+        times to decide who may shorten the keep.
+        """
         end = later(self.until, -node.skew) if node and self.node_uid else self.waiting(node, now, uptime)
         return {uid: end - timedelta(seconds=before) for uid, before in self.authors} if end else {}
 
@@ -54,6 +58,9 @@ class Keep:
         """Return the end time that still has to be written to this Node; None if there is none.
 
         The time is by the host's present clock. A time in the past means that the keep is cancelled.
+        A keep that was written before (`node_uid`) is due again only for another plain Node, or if `node` is
+        None. Until a reboot, an unwritten one is counted by `uptime`, so that a change of the wall clock does
+        not change its length.
         """
         latest = now + min(timedelta(seconds=self.seconds), LONGEST_KEEP)
         by_cluster = later(self.until, -node.skew) if node is not None else self.until
@@ -84,6 +91,7 @@ def keep_on(node: NodeState, before: Keep | None = None, *, written: bool = Fals
     """Return the keep in a Node's `kept-until` annotation; None without one.
 
     It takes the authors of `before` if both have the same end, or if `before` was just `written`.
+    `before` is the agent's own copy. Only that knows the authors, the users who asked for the keep.
     """
     if node.kept_until is None:
         return None
@@ -121,6 +129,7 @@ def with_keeping(
 
     If the Node cannot get the keep, as after repeated `refusals`, the match gets a reason with a lasting
     hold. Only that prevents an endless series of loans and requests.
+    A match is a cause to request the host. The result is None if there is no such cause.
     """
     kept = node.is_kept(now) if waiting is None else now < waiting
     if match is None and kept and not node.is_idle:

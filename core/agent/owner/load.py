@@ -33,7 +33,11 @@ class ProcessorUsage:
     totals: tuple[tuple[float, float], ...] = ()
 
     def after(self, now: float, counters: Mapping[str, float]) -> "ProcessorUsage":
-        """Return the usage with another reading. A group that is new, or made anew, counts from now on."""
+        """Return the usage with another reading. A group that is new, or made anew, counts from now on.
+
+        `counters` has the total processor seconds of each of the owner's control groups. Only the readings
+        that the average over `WINDOW` needs are kept. After a longer gap, the measurement starts again.
+        """
         if self.totals and now - self.totals[-1][0] > WINDOW:
             return ProcessorUsage().after(now, counters)  # a suspend would dilute the next window
         used = sum(max(0.0, it - self.counters.get(group, it)) for group, it in counters.items())
@@ -53,11 +57,14 @@ class ProcessorUsage:
 
     @property
     def cores(self) -> float:
-        """The average load of the window. The time before the first reading counts as idle."""
+        """The owner's average load in cores over the last `WINDOW` seconds. Unmeasured time is idle."""
         return self.used / max(self.seconds, WINDOW)
 
     def sign(self, limit: float) -> Sign | None:
-        """Return LOAD if the load exceeds `limit`, UNKNOWN until a whole window is measured, else None."""
+        """Return whether the load shows that the owner uses the host, for `spec.reclaim.onLoad`.
+
+        The result is LOAD above `limit` cores, UNKNOWN until `WINDOW` seconds are measured, and else None.
+        """
         if self.cores > limit:
             return Sign.LOAD
         return Sign.UNKNOWN if self.seconds < WINDOW else None

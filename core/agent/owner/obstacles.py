@@ -44,13 +44,16 @@ class IdleTimes:
 
 
 def idle_times(settings: Mapping[str, str]) -> IdleTimes:
-    """Return the times in GNOME's settings, as `gsettings` prints them, by "schema key".
+    """Return after how many idle seconds GNOME locks the screen and suspends the host, for `check`.
+
+    `settings` has the values as `gsettings` prints them, by "schema key".
 
     Raises:
         LookupError, ValueError: a setting is missing, or is no number.
     """
 
     def number(key: str) -> int:
+        """Return the number in a setting, which `gsettings` may print with its type, as in `uint32 300`."""
         return int(settings[f"org.gnome.{key}"].split()[-1])
 
     blank = number("desktop.session idle-delay")
@@ -116,7 +119,10 @@ def session_count(sessions: Sequence[Session]) -> str:
 
 
 def obstacles(desk: Desk) -> list[str]:
-    """Return a sentence for each obstacle, with its remedy."""
+    """Return the warnings of `5spot-agent check`: what would keep this desk from being lent or given back.
+
+    Each is a sentence with its remedy.
+    """
     of_desktops = (*_of_sessions(desk), *_of_remote_desktops(desk)) if desk.on_unlock else ()
     found = (*_of_owner(desk), *of_desktops, *_of_sleep(desk))
     return list(dict.fromkeys(found))
@@ -136,7 +142,11 @@ def _of_owner(desk: Desk) -> Iterator[str]:
 
 
 def _of_sessions(desk: Desk) -> Iterator[str]:
-    """Yield a warning for each session whose screen lock the agent may never see."""
+    """Yield a warning for each session whose screen lock the agent may never see.
+
+    With `onUnlock`, such a session keeps the host from being lent, or its unlock does not give the host back.
+    `desk.waits` means that a loan waits for the owner's absence (`awayFor`).
+    """
     so = "the host is lent only after a logout" if desk.waits else "an unlock does not give the host back"
     silent = [
         locker
@@ -183,7 +193,7 @@ def _of_remote_desktops(desk: Desk) -> Iterator[str]:
 
 
 def _of_sleep(desk: Desk) -> Iterator[str]:
-    """Yield the warnings about suspending and waking the host."""
+    """Yield the warnings of `check` about a host that may suspend under its pods, or not wake for a loan."""
     if desk.lacks_network_hook:
         yield (
             "NetworkManager ends the network at a suspend before the pods can end; "
@@ -231,4 +241,5 @@ def _of_idle_suspend(node: NodeState, suspend: int, lock: int | None) -> Iterato
 
 
 def _time(seconds: int) -> str:
+    """Format a duration for a message: in minutes if they are whole, else in seconds."""
     return counted(seconds, "second") if seconds % 60 else counted(seconds // 60, "minute")

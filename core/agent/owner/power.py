@@ -48,7 +48,10 @@ def lid_of(
     *,
     has_monitor: bool = False,
 ) -> Lid:
-    """Return the state of a closed lid, by the rules of logind.conf(5).
+    """Return whether a closed lid makes the host sleep, and who suspends it, by the rules of logind.conf(5).
+
+    The agent does not keep a laptop awake whose lid asks for sleep. A lid that is set to cause no sleep
+    counts as OPEN, or as DOCKED in a dock.
 
     Args:
         logind: the values of logind's `LID_PROPERTIES`; None for a missing one.

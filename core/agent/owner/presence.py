@@ -46,7 +46,11 @@ class Presence:
     checked: float = 0.0
 
     def after_check(self, now: float, signs: Collection[Sign]) -> "Presence":
-        """Return the presence after a check that has found these signs of the owner."""
+        """Return the presence after a check at the uptime `now` that has found these signs of the owner.
+
+        The count of the owner's absence starts again if this check or the last one has found a sign, such as
+        an unlocked desktop. It also does after a gap between the checks: a person may have woken the host.
+        """
         begins = self.signs or signs or now - self.checked > _GAP
         return Presence(frozenset(signs), now if begins else self.since, now)
 
@@ -55,13 +59,15 @@ class Presence:
         return Presence(self.signs | {Sign.UNKNOWN}, self.since, self.checked)
 
     def absence(self, now: float) -> float:
-        """Return the seconds for which the owner is known to be away."""
+        """Return the seconds for which the owner is known to be away; 0 if the last check is too old."""
         return 0.0 if self.signs or now - self.checked > _GAP else self.checked - self.since
 
     def answer(self, now: float, node: NodeState | None, at: datetime) -> Heartbeat:
         """Return the part of a heartbeat that tells the controller whether the owner is away.
 
         `now` is the uptime, and `at` is the same instant by the host's wall clock.
+        It is empty unless the Node has `awayFor` and `wanted-until`. The owner is reported as away only while
+        the controller asks, so that the cluster does not learn the owner's hours.
         """
         if node is None or node.away_for is None or node.wanted_until is None:
             return NO_WORDS
@@ -72,7 +78,10 @@ class Presence:
 
 
 def needed_absence(away_for: int) -> int:
-    """Return the seconds after which the owner counts as away."""
+    """Return the seconds after which the owner counts as away: `awayFor`, but at least a minimum.
+
+    The minimum keeps a program that starts again and again from flooding the API server with heartbeats.
+    """
     return max(away_for, LEAST_ABSENCE)
 
 

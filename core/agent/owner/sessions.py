@@ -97,7 +97,11 @@ class Session:
         return (self.is_desktop or self.is_console) and not self.locked and not self.has_ended
 
     def after(self, before: "Session | None") -> "Session":
-        """Return the session with `has_locked` and `displaced` carried over from an earlier reading."""
+        """Return the session with `has_locked` and `displaced` carried over from an earlier reading.
+
+        logind does not remember whether a desktop has ever reported a lock, or has lost its screen to another
+        session. Nothing is carried over if the start times differ: logind has then reused the session's id.
+        """
         if before is None or before.started != self.started:
             return attrs.evolve(self, has_locked=self.locked)
         has_locked = self.locked or before.has_locked
@@ -108,6 +112,7 @@ class Session:
         """Return the session, marked as `displaced` if it is a desktop and another session has its seat.
 
         A switch to an empty terminal does not displace it.
+        When a displaced desktop gets its screen back, that counts as an unlock.
         """
         if self.displaced or not (self.is_desktop and _is_behind(self, sessions)):
             return self
@@ -163,7 +168,10 @@ def request_reason(before: Session | None, after: Session, *, announced: bool) -
 
 
 def has_lost_lock(before: Session | None, after: Session) -> bool:
-    """Whether a session was locked before a restart of logind, and is no longer locked after it."""
+    """Whether a session was locked before a restart of logind, and is no longer locked after it.
+
+    logind forgets all locks when it restarts, so this alone does not show that the owner is back.
+    """
     return before is not None and before.started == after.started and before.locked and not after.locked
 
 
@@ -176,6 +184,7 @@ def is_at_desk(uid: int, sessions: Iterable[Session]) -> bool:
     """Whether a user has the active session of a local seat.
 
     A session whose user has logged out does not count, although logind may still call it active.
+    The user at the screen may run `5spot-agent request` without sudo.
     """
     own = [it for it in sessions if it.uid == uid and it.is_of_person and not it.has_ended]
     return any(it.is_local and it.active for it in own)

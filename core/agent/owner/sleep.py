@@ -39,7 +39,10 @@ LOCK_REASONS: Final = {
 
 
 def lock_end(node: NodeState | None) -> datetime | None:
-    """Return until when a lent Node asks for the lock; None if it does not, or if the host is requested."""
+    """Return until when a lent Node asks the agent to block the host's sleep (`keepAwake`).
+
+    Return None if it does not, or if the host is requested back.
+    """
     return None if node is None or node.closed or node.requested else node.awake_until
 
 
@@ -75,7 +78,11 @@ def owed_since(
 
 
 def is_due(since: datetime | None, lid: Lid, now: datetime) -> bool:
-    """Whether to make up for a prevented suspend now: at once for a closed lid, else after a short delay."""
+    """Whether to make up for a prevented suspend now: at once for a closed lid, else after a short delay.
+
+    `since` is when the host began to need its sleep; None if no suspend is owed. The delay lets an owner who
+    has pulled the plug unlock the screen.
+    """
     return since is not None and (lid.wants_sleep or now - since >= _UNPLUGGED)
 
 

@@ -128,7 +128,7 @@ class Loan:
 
     @property
     def is_settled(self) -> bool:
-        """Whether the cluster has a request, or none is needed."""
+        """Whether the Node is known to have a reclaim request, or to need none. `request` then succeeds."""
         requested = self.node is not None and self.node.requested
         return not (self.problem or self.runs_kubernetes) and (self.is_idle or requested)
 
@@ -154,7 +154,7 @@ class Loan:
 
     @property
     def awaits_delivery(self) -> bool:
-        """Whether a match has not reached the Node, and pods may run."""
+        """Whether a cause to request the host has not reached the Node yet, and pods may run."""
         return self.undelivered and bool(self.problem or not (self.is_closed and self.is_idle))
 
     @property
@@ -162,6 +162,7 @@ class Loan:
         """Whether a request has waited for a minute or more, on the Node or on its way there.
 
         A cordon makes no difference: a controller may have stopped after setting it.
+        The owner then gets the commands that end the pods by hand.
         """
         if self.is_requested:
             since = self.overdue_since
@@ -227,6 +228,7 @@ def limits_of_request(loan: Loan) -> list[str]:
 
 
 def _sleep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
+    """Yield the lines of `status` on a closed Node's sleep lock, and on waking the host for the next loan."""
     if loan.is_closed and loan.sleep.value:
         yield loan.sleep.value
     if loan.alarm is not None and loan.expects_loan:
@@ -294,7 +296,11 @@ def request_state(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
 
 
 def other_causes(loan: Loan) -> list[str]:
-    """Return the lines on why the host is not lent, apart from a keep: a hold, and the owner's presence."""
+    """Return the lines on why the host is not lent, apart from a keep: a hold, and the owner's presence.
+
+    The presence counts only with `awayFor`. Its line says what shows that the owner is there, or how much of
+    the absence is missing.
+    """
     if (node := loan.node) is None or loan.problem or not (node.closed or (node.requested and node.is_plain)):
         return []
     if loan.is_unmanaged:
@@ -316,6 +322,7 @@ def other_causes(loan: Loan) -> list[str]:
 
 
 def _hold_line(loan: Loan) -> str:
+    """Return the sentence that tells the owner of a hold: one to come, or one with or without pods left."""
     if not loan.is_closed:
         return _HOLD_TO_COME
     return _HELD_WITH_PODS if loan.has_pods else _HELD
@@ -337,7 +344,11 @@ def _why_lent(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterator[str]
 def _causes(
     loan: Loan, config: AgentConfig, *, hangs: bool, failures: Mapping[Trigger, str], source: str
 ) -> Iterator[str]:
-    """Yield the lines on which programs and triggers give the machine back."""
+    """Yield the lines of `status` on which programs and triggers give the machine back, or why none does.
+
+    `hangs`: the agent is stuck in a read. `failures` says why it would not notice a trigger, and `source`
+    where its program list comes from. The lines say "should" if a request may not stop the pods.
+    """
     in_doubt = loan.runs_kubernetes or loan.is_unmanaged
     if hangs:
         yield f"The agent hangs, so no program gives it back now. Use `sudo {AGENT_PROGRAM} request`."

@@ -48,7 +48,10 @@ def loan_alarms(node: NodeState | None) -> tuple[datetime, ...]:
 
 
 def next_alarm(node: NodeState | None, now: datetime, added: datetime | None = None) -> datetime | None:
-    """Return the time for the timer; None if the host needs none. `added` is a `SuspendAlarm.at`."""
+    """Return when the wake-up timer has to wake the host next; None if the host needs no timer.
+
+    `added` is an extra alarm that was chosen when the host began to suspend.
+    """
     return min((it for it in _timer_alarms(node, added) if it > now), default=None)
 
 
@@ -59,6 +62,8 @@ def alarm_at_suspend(
 
     A host that the cluster wants, and that is on mains power, is woken again soon, but only once in each
     window. A host that would have no timer at all is woken after `_LONGEST_SLEEP`.
+    A window is the time for which the cluster wants the host, until `recheck-at`. `before` has the end of the
+    last one with such a second chance.
     """
     if node is None or not node.wants_timer or _is_abandoned(node, now):
         return SuspendAlarm(None, before.window_end)
@@ -83,13 +88,20 @@ def awaits_loan(node: NodeState | None, now: datetime) -> bool:
 
 
 def awaits_next_start(node: NodeState | None, now: datetime) -> bool:
-    """Whether `recheck-at` has just passed, and the agent has not yet read new times from the Node."""
+    """Whether `recheck-at` has just passed, and the agent has not yet read new times from the Node.
+
+    The agent postpones its own suspend meanwhile, so that it can set the timer for the next loan first.
+    """
     at = None if node is None else node.recheck_at
     return at is not None and at <= now < later(at, _RECHECK)
 
 
 def was_woken(node: NodeState | None, checked: datetime, now: datetime, added: datetime | None) -> bool:
-    """Whether the wake-up timer has ended a suspend between the last check, at `checked`, and now."""
+    """Whether the wake-up timer has ended a suspend between the last check, at `checked`, and now.
+
+    If so, 5-Spot is the reason why the host is awake, and may have to suspend it again. `added` is the extra
+    alarm that was set at the suspend.
+    """
     return any(checked < it <= now < later(it, _RESUME) for it in _timer_alarms(node, added))
 
 

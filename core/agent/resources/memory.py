@@ -109,7 +109,11 @@ class RecentUse:
         return self.readings[0][1] if self.readings else 0
 
     def after(self, pods: MemoryUsage, now: float) -> "RecentUse":
-        """Return a copy with a new reading, and without the readings that are too old or not larger."""
+        """Add the pods' present memory use to a copy, and drop the readings that are too old or not larger.
+
+        So the first reading is the recent peak. The limit of all pods has to stay above it: the kubelet
+        compares the limit with a use that it has read some seconds before, and would evict pods.
+        """
         used = pods.held + pods.active
         larger = ((at, size) for at, size in self.readings if size > used and now - at < _KUBELET_LAG)
         return RecentUse((*larger, (now, used)))
@@ -143,6 +147,7 @@ def bans_swap(room: Room, pods: MemoryUsage) -> bool:
 
     The ban ends before the memory runs out, and while the memory is not polled closely (`pause` is infinite):
     then only swap can save a program.
+    A ban sets the swap settings of the owner's control groups to 0.
     """
     return room.available > room.reserve // 2 and pause(room, pods) < float("inf")
 
@@ -153,12 +158,18 @@ def has_moved(before: Room, now: Room) -> bool:
 
 
 def limit_changes(current: Values, originals: Values, wanted: Values) -> Changes:
-    """Return the changes that set the `wanted` limits, and restore the others. None is no limit."""
+    """Return the writes that set the `wanted` memory limits of control groups, and restore the other limits.
+
+    `originals` has the limits from before this program's writes. None is no limit.
+    """
     return _lowered(current, originals, wanted, _is_marked)
 
 
 def swap_changes(current: Values, originals: Values, wanted: Values) -> Changes:
-    """Return the changes that set the `wanted` settings of swap to 0, and restore the others."""
+    """Return the writes that keep the control groups in `wanted` out of swap, and restore the other groups.
+
+    `originals` has the swap settings from before this program set them to 0.
+    """
     return _lowered(current, originals, wanted, lambda value: value == 0)
 
 
@@ -167,6 +178,7 @@ def ban_samples(bans: Iterable[Setting]) -> list[Setting]:
 
     A reload of systemd lifts the bans of all siblings. One sample for the whole host would not do: each user
     has a service manager, with reloads of its own.
+    A ban is a swap setting of 0, which keeps a control group of the owner out of swap.
     """
     return list({ban.group.rpartition("/")[0]: ban for ban in bans}.values())
 
@@ -193,17 +205,28 @@ def _lowered(current: Values, originals: Values, wanted: Values, is_ours: Callab
 
 
 def limit_below(size: int) -> int:
-    """Round a size down to a memory limit that `_is_marked` as ours, but not below the lowest such limit."""
+    """Round a size down to a memory limit that is recognizable as ours, but not below the lowest such limit.
+
+    Our limits are `_MARK` bytes above a whole MiB, so that a later run can tell them from the kubelet's. They
+    move in steps of `_GRID`, to save writes.
+    """
     return max(size - (size - _MARK) % _GRID, _MARK)
 
 
 def limit_above(used: int) -> int:
-    """Round the usage of a group up to a limit that `_is_marked` as ours. cgroup v1 refuses a lower one."""
+    """Round the usage of a control group up to a memory limit that is recognizable as ours.
+
+    Our limits are `_MARK` bytes above a whole MiB. cgroup v1 refuses a limit below the usage.
+    """
     return used + (_MARK - used) % MIB
 
 
 def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Room:
-    """Return the host's memory, from /proc/meminfo, ZFS's `arcstats`, and the `mm_stat` of `zram_swaps`."""
+    """Return the size and the use of the host's memory, from which `ownerFirst` derives the pods' limits.
+
+    The arguments are the texts of /proc/meminfo, of ZFS's `arcstats`, and of the `mm_stat` of each zram swap
+    device. Caches that the kernel can drop do not count as held.
+    """
 
     def size(name: str) -> int:
         return number(meminfo, f"{name}:") * 1024
@@ -233,7 +256,10 @@ def zram_swaps(swaps: str) -> list[str]:
 
 
 def group_usage(used: int, stat: str, in_swap: int = 0) -> MemoryUsage:
-    """Return the usage of a group, from its charged bytes, its memory.stat, and v2's memory.swap.current."""
+    """Return how much memory a control group holds, apart from the caches that the kernel can drop.
+
+    `used` is its charged bytes, `stat` the text of its memory.stat, and `in_swap` v2's memory.swap.current.
+    """
     prefix = "total_" if "\ntotal_" in stat else ""
     names = ("active_file", "inactive_file", "swap", "swapcached", "shmem")
     active, inactive, swap, cached, shared = (number(stat, f"{prefix}{name} ") for name in names)

@@ -29,7 +29,7 @@ class OwnPods:
     closed: bool = False
 
     def encoded(self) -> bytes:
-        """Return the content of the file."""
+        """Return the JSON for `owner-first`: the Node's DaemonSet and static pods, and if it is closed."""
         return json.dumps({"uids": sorted(self.uids), "closed": self.closed}).encode()
 
 
@@ -41,7 +41,11 @@ class ListSchedule:
     wait: float = _FIRST_WAIT
 
     def after_list(self, now: float, *, succeeded: bool) -> "ListSchedule":
-        """Return the schedule after a request to list the pods. The wait doubles each time, up to a limit."""
+        """Return the schedule after a request to list the pods. The wait doubles each time, up to a limit.
+
+        DaemonSets start soon after a join, so later lists can be rare. After a failure, the wait is at most
+        `_RETRY`.
+        """
         wait = self.wait if succeeded else min(self.wait, _RETRY)
         return ListSchedule(now + wait, min(2 * wait, _LAST_WAIT))
 
@@ -54,7 +58,10 @@ class ListSchedule:
 
 
 def own_pods_in(text: str) -> OwnPods:
-    """Parse the text of the file of own pods. Return an empty `OwnPods` if the text is empty or invalid."""
+    """Parse the file in which the agent names the Node's DaemonSet and static pods for `owner-first`.
+
+    Return an empty `OwnPods` if the text is empty or invalid. Each pod then counts as a borrower's.
+    """
     try:
         found = json.loads(text)
         return OwnPods(frozenset(found["uids"]), found["closed"] is True)
@@ -63,7 +70,10 @@ def own_pods_in(text: str) -> OwnPods:
 
 
 def own_uids(pod_list: Mapping[str, Any]) -> frozenset[str]:
-    """Return the uids of the pods that no removal ends: static pods, and those of DaemonSets."""
+    """Return the uids of the pods that no removal ends: static pods, and those of DaemonSets.
+
+    When memory is short, `owner-first` ends these only after the borrowers' pods.
+    """
     uids = set()
     pods = {pod["metadata"]["uid"]: pod["metadata"] for pod in pod_list["items"] or ()}
     for meta in pods.values():

@@ -30,7 +30,10 @@ class Shortage:
 
 
 def is_tight(room: Room, pods: MemoryUsage, before: Shortage) -> bool:
-    """Whether memory is so short that `give_way` needs the size of each pod."""
+    """Whether memory is so short that pods may have to end, and the caller has to read the size of each pod.
+
+    `before` is the last shortage. It counts until the memory that it `needed` is free.
+    """
     return room.spare(pods) - room.margin < max(before.needed, room.floor)
 
 
@@ -43,6 +46,10 @@ def give_way(
     now: float,
 ) -> tuple[dict[str, int], Shortage]:
     """Choose the pods that have to free memory. Return their limits by uid, and the new shortage.
+
+    Near the owner's reserve, a borrower's pod is only named in the shortage (`leaving`), so that the
+    controller ends it. Inside the reserve, it also gets a limit at which the kernel ends it (`cuts`). The
+    shortage lasts for a while after the need, so that no new pod takes the memory at once.
 
     Args:
         room: the memory of the host, or of a limited group above the pods: whichever has the least to spare.

@@ -65,10 +65,11 @@ class Changes:
 
 
 def changes(current: Values, originals: Values, parties: frozenset[Party]) -> Changes:
-    """Return the changes that set the weights of `parties`, and restore those of the others.
+    """Return the writes that give the owner precedence over pods, and the original weights to restore later.
 
     If another program has changed a weight, its value is the one to restore later. A weight that favours the
     owner more than ours is left alone.
+    The control groups of `parties` (pods, owner) get our weights. The others get their `originals` back.
     """
     writes: dict[Setting, int | None] = {}
     kept: dict[Setting, int | None] = {}
@@ -85,7 +86,11 @@ def changes(current: Values, originals: Values, parties: frozenset[Party]) -> Ch
 
 
 def pods_yield(current: Values) -> bool:
-    """Whether there is a group of pods, and each one has a low weight for processor time."""
+    """Whether the pods give way to the owner on the processor.
+
+    They do if each top control group of pods is idle or has a low weight. Without a group of pods, the result
+    is False.
+    """
     weights = [setting for setting in current if setting.party is Party.PODS and setting.name in CPU_FILES]
     return bool(weights) and all(
         _is_idle(each, current) or _favours_owner(each, current[each]) for each in weights
@@ -100,6 +105,10 @@ def parse_weight(text: str) -> int | None:
 
 
 def _favours_owner(setting: Setting, value: int | None) -> bool:
+    """Whether a control group's weight is at least as good for the owner as the one that we would set.
+
+    That is a lower or equal weight for the pods, and a higher or equal one for the owner.
+    """
     wanted = WANTED[setting.party][setting.name]
     return value is not None and (value <= wanted if setting.party is Party.PODS else value >= wanted)
 

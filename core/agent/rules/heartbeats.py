@@ -34,7 +34,11 @@ def on_scan_finished(state: AgentState, _event: ScanFinished, _clocks: Clocks) -
 
 
 def due_write(state: AgentState, clocks: Clocks) -> WriteHeartbeat | None:
-    """Return the write of the heartbeat that the Node needs now; None if it needs none, or must get none."""
+    """Return the write of the heartbeat that the Node needs now; None if it needs none, or must get none.
+
+    A heartbeat is an annotation that tells the controller that the agent watches, and so lets pods onto the
+    Node. It is due if its content has changed, or if it has to be renewed.
+    """
     node = state.node
     if node is None or not _may_write(state, node, clocks):
         return None
@@ -56,7 +60,11 @@ def has_news(state: AgentState, clocks: Clocks) -> bool:
 
 
 def record_write(state: AgentState, write: WriteHeartbeat, clocks: Clocks) -> AgentState:
-    """Return the state after a heartbeat was written: when to renew it, and whether a loan is expected."""
+    """Return the state after a heartbeat was written: when to renew it, and whether a loan is expected.
+
+    A loan is expected if the heartbeat newly says that the owner of a closed Node is away. The agent then
+    reads the Node more often for some seconds.
+    """
     was_away = write.node.heartbeat is not None and write.node.heartbeat.is_away
     begins_loan = write.node.closed and write.heartbeat.is_away and not was_away
     heartbeats = evolve(
@@ -68,7 +76,11 @@ def record_write(state: AgentState, write: WriteHeartbeat, clocks: Clocks) -> Ag
 
 
 def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
-    """Whether the Node wants heartbeats, and no request or keep of the owner has to be written first."""
+    """Whether the Node wants heartbeats, and no request or keep of the owner has to be written first.
+
+    A closed Node wants them only while the controller asks whether the owner is away. `run --once` writes
+    none, and neither does an agent whose last sync with the API server has failed.
+    """
     if state.settings.once or state.known.error or not node.labelled:
         return False
     if undelivered_end(state, clocks) is not None:
@@ -110,7 +122,7 @@ def _heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat 
 def _withdrawal(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat | None:
     """Return the Node's heartbeat without its "owner is away", if that is no longer true; else None.
 
-    This correction needs no scan.
+    Otherwise a loan could begin under the owner. This correction needs no scan of the processes.
     """
     if node.heartbeat is None or not node.heartbeat.is_away or _answer(state, node, clocks).is_away:
         return None

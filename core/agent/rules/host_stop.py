@@ -72,6 +72,8 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 
     Once logind has announced one, release the lock as soon as the pods have ended and the wake-up timer is
     set, or when `stop_delay` is over.
+    The delay lock is logind's inhibitor that makes a suspend or a shutdown wait. If logind's signal about the
+    end of the stop is lost, a timeout ends that state.
     """
     stop = state.stop
     if stop.in_flight or state.settings.once:
@@ -119,6 +121,10 @@ def _may_have_pods(state: AgentState) -> bool:
 
 
 def _set_lock(state: AgentState, *, held: bool) -> StepResult:
+    """Return the step that takes or releases logind's lock that delays a suspend and a shutdown.
+
+    The call is recorded as in flight, so that no second one starts before its result.
+    """
     return StepResult(
         evolve(state, stop=evolve(state.stop, has_lock=held, in_flight=True)), (SetDelayLock(held),)
     )

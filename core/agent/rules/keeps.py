@@ -14,7 +14,11 @@ from fivespot.core.instant import format_instant
 
 
 def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -> StepResult:
-    """Apply and log a user's `request --until` or `--cancel`. Only a privileged user shortens another's."""
+    """Apply and log a user's `request --until` or `--cancel`. Only a privileged user shortens another's.
+
+    Each user has an end of their own, and the latest one counts. `author` is another user whose later end
+    outlasts this request. An urgent sync then writes the keep to the Node.
+    """
     keep = state.keeping.keep
     uid = event.asker.uid
     before = keep.ends(state.node, clocks.now, clocks.uptime) if keep is not None else {}
@@ -72,6 +76,8 @@ def follow_node(state: AgentState, clocks: Clocks, written: WriteKeep | None = N
     """Replace the agent's copy of the keep by the Node's, and clear the failures of earlier writes.
 
     Call this when the Node needs no `WriteKeep`, or has just got the one in `written`.
+    From then on the Node's annotation counts, so an administrator can remove it. The copy stays if the user
+    has changed it during the write, or if the Node may still turn out to be one that can be kept.
     """
     node = state.node
     keeping = state.keeping

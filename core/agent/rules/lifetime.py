@@ -25,7 +25,11 @@ _SEARCH_INTERVAL: Final = 5.0
 
 
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
-    """Exit if a read of the host has hung for too long, but only after the waiting matches are delivered."""
+    """Exit if a read of the host has hung for too long, so that the agent is started again.
+
+    A hanging agent misses the owner's programs. It first delivers the waiting requests for the host. It also
+    waits some seconds after it has noticed the hang, because the whole process may only have been paused.
+    """
     lifetime = state.lifetime
     seen_at = lifetime.hang_seen_at
     if not hangs(state, clocks) or state.settings.dry_run or state.settings.once:
@@ -45,6 +49,8 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
     """Exit if the Node has lost the agent's label (`--while-labelled`).
 
     If the host may have left its cluster, start a search for a kubelet or a pod.
+    The agent removes itself only after these have ended, because the owner needs it while pods run. If the
+    host is back in its cluster, log that the agent stays.
     """
     if not (state.settings.while_labelled or state.settings.while_exists):
         return StepResult(state)
@@ -88,7 +94,11 @@ def on_kubernetes_searched(state: AgentState, event: KubernetesSearched, clocks:
 
 
 def _observed(state: AgentState, event: HostChecked, clocks: Clocks) -> Lifetime:
-    """Return the updated `Lifetime`: since when the file is missing, and whether the Node was deleted."""
+    """Return the updated signs that the host has left its cluster, after which the agent removes itself.
+
+    These are since when the file of `--while-exists` is missing, and whether the Node was deleted. A deletion
+    counts until a new Node has the agent's label.
+    """
     lifetime = state.lifetime
     since = clocks.awake if lifetime.file_missing_since is None else lifetime.file_missing_since
     is_labelled = state.known.node is not None and state.known.node.labelled
@@ -109,6 +119,10 @@ def _why_left(state: AgentState, clocks: Clocks) -> str:
 
 
 def _exit(state: AgentState, log: Log, *, is_removed: bool) -> StepResult:
+    """Return the step that logs `log` and ends the agent, unless it is ending already.
+
+    With `is_removed`, its systemd unit uninstalls it. Otherwise it is started again.
+    """
     if state.lifetime.has_ended:
         return StepResult(state)
     return StepResult(evolve(state, lifetime=evolve(state.lifetime, has_ended=True)), (log, Exit(is_removed)))

@@ -43,7 +43,11 @@ _IDLE_PAUSE: Final = 1.0
 
 
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
-    """Begin a sync if one is due, or else ask for a tick at its time."""
+    """Begin a sync with the API server if one is due, or else ask for a `Tick` event at its time.
+
+    A sync reads the Node, and writes the keep, the request and the heartbeat as far as they are due. An
+    urgent one waits only for `not_before`. Only one call is in flight at a time.
+    """
     sync = state.sync
     if sync.call is not None or state.settings.dry_run:
         return StepResult(state)
@@ -73,7 +77,11 @@ def remember_node(state: AgentState, event: NodeRead, _clocks: Clocks) -> StepRe
 
 
 def on_call_succeeded(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepResult:
-    """Start the next stage of the sync after a successful API call, or end the sync."""
+    """Start the next stage of the sync after a successful API call, or end the sync.
+
+    The stages are: read the Node, write the keep, write the reclaim request, write the heartbeat. A write
+    that is not due is skipped.
+    """
     match state.sync.call:
         case WriteHeartbeat() as write:
             state = heartbeats.record_write(state, write, clocks)
@@ -90,7 +98,12 @@ def on_call_succeeded(state: AgentState, _event: NodeRead, clocks: Clocks) -> St
 
 
 def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> StepResult:
-    """End the sync, unless a later stage can still succeed."""
+    """Handle a failed API call: continue the sync with the Node if a later stage can succeed, else end it.
+
+    A conflict on a request from the cached Node leads to a new read. A failed keep does not hold up the
+    request. A heartbeat is retried soon after a conflict, and otherwise at the next sync. Any other failure
+    is recorded as the Node's error, and is retried.
+    """
     is_conflict = event.failure is CallFailure.CONFLICT
     match state.sync.call:
         case WriteRequest(is_cached=True) if is_conflict:
@@ -115,7 +128,11 @@ def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> Step
 
 
 def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> StepResult:
-    """Forget the Node, and the matches for it."""
+    """End the sync because the Node does not exist, and report that in /readyz.
+
+    Forget the Node, and the causes to request the host that this sync has handled: nothing is lent. On a host
+    that is in no cluster at all, this is no error.
+    """
     why = event.not_joined or f"there is no Node {event.name}; if it has another name, set --node-name"
     is_deleted = state.known.is_deleted or not event.not_joined
     state = evolve(
@@ -128,7 +145,11 @@ def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> St
 
 
 def _begin(state: AgentState, clocks: Clocks) -> StepResult:
-    """Begin a sync: write a due request at once if the cached Node is usable, else read the Node."""
+    """Begin a sync: write a due request at once if the cached Node is usable, else read the Node.
+
+    A sync is one round of API calls for the Node. It handles only the causes to request the host that wait
+    now.
+    """
     sync = evolve(state.sync, begun_at=clocks.uptime, matches=state.requests.waiting, is_urgent=False)
     state = evolve(state, sync=sync)
     if state.known.problem or keeps.undelivered_end(state, clocks) is not None:
@@ -138,11 +159,15 @@ def _begin(state: AgentState, clocks: Clocks) -> StepResult:
 
 
 def _call(state: AgentState, call: NodeCall) -> StepResult:
+    """Return the step that sends an API call, and records it as in flight so that no second one starts."""
     return StepResult(evolve(state, sync=evolve(state.sync, call=call)), (call,))
 
 
 def _request(state: AgentState, clocks: Clocks, *, is_cached: bool = False) -> StepResult | None:
-    """Return the step that writes the request; None if none is due."""
+    """Return the step that writes a reclaim request to the Node; None if none is due.
+
+    `is_cached`: this sync has not read the Node, so a conflict only means that it has to be read first.
+    """
     node = state.node
     match = requests.due_request(state, clocks)
     if node is None or match is None:
@@ -152,7 +177,11 @@ def _request(state: AgentState, clocks: Clocks, *, is_cached: bool = False) -> S
 
 
 def _succeed(state: AgentState, clocks: Clocks) -> StepResult:
-    """End a sync in which the Node has got its request, or needs none. Then write a due heartbeat."""
+    """End a sync in which the Node has got its request, or needs none. Then write a due heartbeat.
+
+    The last error is cleared. The causes to request the host (matches) that this sync has handled are
+    dropped, unless they have to wait for the kubelet's first report after a boot.
+    """
     sync = state.sync
     online_since = clocks.uptime if sync.online_since is None else sync.online_since
     state = evolve(
@@ -173,7 +202,11 @@ def _succeed(state: AgentState, clocks: Clocks) -> StepResult:
 
 
 def _awaits_kubelet(state: AgentState, clocks: Clocks, online_since: float) -> bool:
-    """Whether the matches have to wait until the kubelet has reported this boot to the Node."""
+    """Whether the causes to request the host have to wait until the kubelet has reported this boot.
+
+    Until then the Node has the old boot id, so the agent cannot tell that it is this host's. `online_since`
+    is the uptime from which the API server has been reachable.
+    """
     host = state.settings.host
     node = state.known.node
     if host is None or node is None or not state.known.mismatch or not state.sync.matches:
@@ -182,7 +215,11 @@ def _awaits_kubelet(state: AgentState, clocks: Clocks, online_since: float) -> b
 
 
 def _end(state: AgentState, clocks: Clocks, *, needs_retry: bool) -> AgentState:
-    """Return the state after a sync. A failure is retried soon only if the owner waits for something."""
+    """Return the state after a sync with the API server, with the time of the next one.
+
+    A failure is retried soon only if the owner waits for a request or a keep. If matching programs have led
+    to no request, the next sync pauses: a build may start a hundred of them a second.
+    """
     if state.sync.matches and state.requests.written_at < state.sync.begun_at:
         is_idle = state.known.node is not None and state.known.node.is_idle
         state = _paused(state, clocks, _IDLE_PAUSE if is_idle else _PAUSE)
@@ -192,12 +229,17 @@ def _end(state: AgentState, clocks: Clocks, *, needs_retry: bool) -> AgentState:
 
 
 def _paused(state: AgentState, clocks: Clocks, seconds: float) -> AgentState:
+    """Return the state in which no sync with the API server begins for `seconds`, not even an urgent one."""
     not_before = max(state.sync.not_before, clocks.uptime + seconds)
     return evolve(state, sync=evolve(state.sync, not_before=not_before))
 
 
 def _rest(state: AgentState, clocks: Clocks) -> AgentState:
-    """Return the state without a call in flight, and with the time of the next regular sync."""
+    """Return the state without a call in flight, and with the time of the next regular sync.
+
+    That sync comes sooner while a suspend waits for the pods, after a failure, and when a loan is about to
+    begin.
+    """
     if host_stop.delays_stop(state):
         delay = _BEFORE_STOP
     elif state.sync.failures:

@@ -22,7 +22,10 @@ def on_matched(state: AgentState, event: Matched, clocks: Clocks) -> StepResult:
 
 
 def on_unlocked(state: AgentState, event: Unlocked, clocks: Clocks) -> StepResult:
-    """Request the host for an unlock, if the list still asks for that."""
+    """Request the host because its screen was unlocked or a user logged in, unless `onUnlock` is off by now.
+
+    Also restart the count of the owner's absence.
+    """
     if not needs_sessions(state):
         return StepResult(state)
     state = _with_match(restart_absence(state), event.reason, clocks)
@@ -39,7 +42,10 @@ def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> S
 
 
 def on_host_requested(state: AgentState, event: HostRequested, clocks: Clocks) -> StepResult:
-    """Request the host for `5spot-agent request`."""
+    """Request the host for `5spot-agent request`.
+
+    The time is recorded, because the command also releases a sleep lock that waits for a loan.
+    """
     state = evolve(state, requests=evolve(state.requests, by_hand_at=clocks.now))
     return StepResult(_with_match(state, f"owner-request: uid {event.uid}", clocks))
 
@@ -63,12 +69,19 @@ def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResu
 
 
 def expects_request(state: AgentState) -> bool:
-    """Whether a match may lead to a request. If not, the next scan reports its program again."""
+    """Whether a matching program may lead to a request: one would end pods, or the Node is still unknown.
+
+    If not, the watcher reports that program again at its next scan.
+    """
     return state.is_armed or _loan_id(state) is None
 
 
 def due_request(state: AgentState, clocks: Clocks) -> Match | None:
-    """Return the match for which the present sync requests the host; None if the Node needs no request."""
+    """Return the cause for which the present sync requests the host; None if the Node needs no request.
+
+    That is the first waiting cause (match) from a time at which the host was lent, or else a loan during the
+    owner's keep.
+    """
     node = state.node
     if node is None or node.requested:
         return None
@@ -80,15 +93,18 @@ def without_handled(state: AgentState) -> AgentState:
     """Return the state without the waiting matches that the present sync has handled.
 
     A match from after the start of the sync stays, because it needs a newer read of the Node.
+    A match is a cause to request the host, and a sync is one round of API calls for the Node.
     """
     waiting = tuple(it for it in state.requests.waiting if it not in state.sync.matches)
     return evolve(state, requests=evolve(state.requests, waiting=waiting))
 
 
 def _with_match(state: AgentState, reason: str, clocks: Clocks, executable: str = "") -> AgentState:
-    """Return the state with a new waiting match, and with an urgent sync to deliver it.
+    """Return the state with a new cause to request the host (a match), and an urgent sync to deliver it.
 
     The match is added even if the Node was idle at its last read: a loan may have begun since.
+    Only the first and the latest match wait. `shown`, the cause that `status` names, stays while an earlier
+    request is pending.
     """
     requests = state.requests
     match = Match(
@@ -102,7 +118,11 @@ def _with_match(state: AgentState, reason: str, clocks: Clocks, executable: str 
 
 
 def _loan_id(state: AgentState) -> str | None:
-    """Return the value for `Match.uid`: the Node's `loan_id`; empty without a Node; None if unknown."""
+    """Return the loan's id at the last read of the Node; empty without a loan or a Node, None if unknown.
+
+    It is stored with each cause to request the host, so that a cause from before a loan does not end that
+    loan.
+    """
     known = state.known
     if known.node is not None:
         return known.node.loan_id

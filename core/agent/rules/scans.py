@@ -31,7 +31,10 @@ def list_source(state: AgentState) -> str:
 
 
 def read_config(load: Callable[[], AgentConfig]) -> ConfigRead:
-    """Call `load`, and return a `ConfigRead` event with its program list or its error."""
+    """Call `load`, and return a `ConfigRead` event with its program list or its error.
+
+    A missing or empty list replaces the present one. After an invalid list, the present one stays in force.
+    """
     try:
         return ConfigRead(load())
     except NothingToMatch as error:
@@ -61,6 +64,7 @@ def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepRes
     """Switch to the Node's program list if that has changed, unless the agent has a file of its own.
 
     If a request would end no pod now, also require a full scan once that changes.
+    A valid list is stored, so that the agent has it after a boot without a network.
     """
     if not state.is_armed:
         state = _disarmed(state)
@@ -86,6 +90,9 @@ def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> S
     """Begin a scan of the processes if one is due.
 
     Only events from the watcher thread begin a scan, so one scan never overtakes another.
+    A new program list or a new loan needs a scan of all processes, which reports each match again. Until it
+    ends, the Node gets no heartbeat that lets pods onto it. Otherwise a partial scan runs at a fixed
+    interval.
     """
     scans = state.scans
     due_at = clocks.uptime + _SCAN_INTERVAL
@@ -109,7 +116,11 @@ def on_execs_lost(state: AgentState, _event: ExecsLost, _clocks: Clocks) -> Step
 
 
 def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> StepResult:
-    """Record a scan. It counts only if it has seen all processes."""
+    """Record the end of a scan of the processes, so that the next heartbeat can confirm the program list.
+
+    If other users' processes were `hidden`, the scan does not count: report that in /readyz, and restart the
+    count of the owner's absence.
+    """
     scans = evolve(state.scans, hidden=event.hidden)
     if event.hidden:
         state = restart_absence(state)
@@ -128,11 +139,18 @@ def scan_result(state: AgentState, clocks: Clocks) -> Heartbeat | None:
 
 
 def _needs_whole_scan(state: AgentState) -> bool:
+    """Whether all processes have to be matched again, because the program list or the loan is new.
+
+    A listed program may have started before either, and has to request the host now.
+    """
     return state.scans.list_is_new or _armed_loan(state) not in {None, state.scans.loan_id}
 
 
 def _armed_loan(state: AgentState) -> str | None:
-    """Return the Node's `loan_id` if a new request would end pods; else None."""
+    """Return the Node's `loan_id` if a new request would end pods; else None.
+
+    A change of this id shows that a loan has begun, which needs a new scan of all processes.
+    """
     node = state.node
     return node.loan_id if node is not None and state.is_armed else None
 

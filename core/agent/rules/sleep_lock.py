@@ -41,6 +41,7 @@ def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
     """Return the state of the sleep lock that the cluster and the owner ask for.
 
     A reclaim request allows sleep at once, even before it has reached the Node.
+    The controller's `awake-until` is a lease: the lock expires if its value is not renewed in time.
     """
     if state.requests.waiting:
         return Sleep.ALLOWED
@@ -75,7 +76,10 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 
 
 def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResult:
-    """Record the Node's `awake-until` if it has changed, and when the agent first saw the new value."""
+    """Record the Node's `awake-until` if it has changed, and when the agent first saw the new value.
+
+    The sleep lock expires by that uptime, too, so that a wrong wall clock cannot keep the host awake.
+    """
     node = event.node
     lease = None if node.awake_until is None else later(node.awake_until, node.skew)
     if lease == state.lock.lease:
@@ -87,6 +91,8 @@ def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> StepRe
     """Take the sleep lock if it is wanted, and lid and battery allow it; else release it.
 
     Also suspend the host if the lock has prevented a suspend that the host needs.
+    A desktop does not repeat a suspend that logind has refused. `owed_since` is since when the agent owes
+    one.
     """
     wanted = wanted_sleep(state, clocks)
     lock = state.lock
@@ -112,7 +118,7 @@ def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> StepRe
 
 
 def on_lock_answered(state: AgentState, event: LockAnswered, _clocks: Clocks) -> StepResult:
-    """Record the lock, or its refusal. The next check tries again."""
+    """Record that logind has granted the sleep lock, or report its refusal. The next check tries again."""
     state = evolve(state, lock=evolve(state.lock, call=None))
     if not event.problem:
         return _enter(state, state.lock.wanted)
@@ -122,7 +128,10 @@ def on_lock_answered(state: AgentState, event: LockAnswered, _clocks: Clocks) ->
 
 
 def on_suspend_answered(state: AgentState, event: SuspendAnswered, _clocks: Clocks) -> StepResult:
-    """Record the suspend, or its refusal. The next check tries again."""
+    """Handle logind's reply to a suspend with which the agent makes up for one that it has prevented.
+
+    After a refusal, report it in /readyz. The next check tries again.
+    """
     why = state.lock.call.why if isinstance(state.lock.call, Suspend) else ""
     state = evolve(state, lock=evolve(state.lock, call=None))
     if event.problem:
@@ -133,7 +142,7 @@ def on_suspend_answered(state: AgentState, event: SuspendAnswered, _clocks: Cloc
 
 
 def is_pending(state: AgentState) -> bool:
-    """Whether a loan asks for the lock, and logind has yet to answer."""
+    """Whether a loan asks for the sleep lock, and logind has yet to answer. The heartbeat waits for that."""
     return lock_end(state.node) is not None and state.lock.state is Sleep.ALLOWED
 
 
@@ -145,7 +154,11 @@ def heartbeat_part(state: AgentState) -> Heartbeat:
 
 
 def _is_in_use(state: AgentState) -> bool:
-    """Whether the lock needs checks: the Node asks for a lock or a timer, or earlier state remains."""
+    """Whether the sleep lock needs regular checks. If not, the agent does not ask logind about it.
+
+    It does if the Node asks for a lock or a wake-up timer, or if an earlier lock state, an owed suspend or a
+    docked lid remains.
+    """
     node = state.node
     is_asked = node is not None and (node.wants_timer or lock_end(node) is not None)
     lock = state.lock
@@ -155,7 +168,12 @@ def _is_in_use(state: AgentState) -> bool:
 
 
 def _check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult:
-    """Start a check: record the wanted state, release an unwanted lock, and send `ReadPower` if needed."""
+    """Start a check of the sleep lock: release it if it is not `wanted`, and read lid and battery if needed.
+
+    Also record whether 5-Spot has `kept_awake` the host, by its lock or by its wake-up timer. Only then may
+    the agent owe a suspend. A suspend since the last check settles an owed one. An open lid is forgotten if
+    it may have been closed unnoticed.
+    """
     checked_at = state.lock.checked_at
     kept_awake = state.lock.state in LOCK_REASONS
     has_slept = checked_at is not None and clocks.has_slept_since(checked_at)
@@ -193,6 +211,7 @@ def _with_sessions(lock: SleepLock, power: PowerRead, clocks: Clocks) -> SleepLo
 
 
 def _call(state: AgentState, call: SleepCall) -> StepResult:
+    """Return the step that sends a call to logind, and marks it in flight so that no check overlaps it."""
     return StepResult(evolve(state, lock=evolve(state.lock, call=call)), (call,))
 
 
@@ -209,7 +228,11 @@ def _enter(state: AgentState, new: Sleep) -> StepResult:
 
 
 def _make_up(state: AgentState, power: PowerRead, clocks: Clocks) -> StepResult:
-    """Suspend the host to make up for a prevented suspend, if that is due and is the agent's job."""
+    """Suspend the host to make up for a prevented suspend, if that is due and is the agent's job.
+
+    It waits while the agent still has to read the time of the next loan. If logind will suspend the host, or
+    a person uses it, the owed suspend is forgotten.
+    """
     if not sleep.is_due(state.lock.owed_since, power.lid, clocks.now):
         return StepResult(state)
     if awaits_next_start(state.node, clocks.now):
@@ -230,4 +253,5 @@ def _owes_nothing(state: AgentState) -> StepResult:
 
 
 def _stays_awake(why: str, problem: str) -> SetProblem:
+    """Return the warning that the agent cannot suspend the host. `why` says why it should sleep."""
     return SetProblem("suspend", f"the host stays awake although {why}: {problem}", "warning")

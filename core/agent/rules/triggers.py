@@ -28,7 +28,7 @@ class TriggerState(NamedTuple):
 
 
 def needs_sessions(state: AgentState) -> bool:
-    """Whether the agent has to follow the sessions of logind."""
+    """Whether `onUnlock` is on, so that the agent has to follow the sessions of logind."""
     return UNLOCK in state.scans.config.triggers
 
 
@@ -42,7 +42,11 @@ def load_limit(state: AgentState) -> float | None:
 
 
 def _unlock(state: AgentState) -> TriggerState | None:
-    """Return the state of the trigger `onUnlock`; None if it is off."""
+    """Return the state of the trigger `onUnlock`; None if it is off.
+
+    The state says whether logind can be followed, and what the sessions show of the owner. A desktop in use
+    also requests the host, like a running program, if the Node is closed or has `awayFor`.
+    """
     if not needs_sessions(state):
         return None
     desktop = state.watch.desktop
@@ -56,7 +60,11 @@ def _unlock(state: AgentState) -> TriggerState | None:
 
 
 def _load(state: AgentState) -> TriggerState | None:
-    """Return the state of the trigger `onLoad`; None if it is off."""
+    """Return the state of the trigger `onLoad`; None if it is off.
+
+    The state says whether the owner's load can be measured, and whether it exceeds the Node's limit. A load
+    above the limit requests the host, like a running program.
+    """
     limit = load_limit(state)
     if limit is None:
         if LOAD not in state.scans.config.triggers:

@@ -23,7 +23,11 @@ _PART: Final = "wake-up timer"
 
 
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
-    """Set, move or remove the timer. The first call is always made: an earlier agent may have left one."""
+    """Set, move or remove the systemd timer that wakes the host for its next loan. Retry after a failure.
+
+    Nothing happens until a Node asks for a timer. The first call is then always made, even without an alarm:
+    an earlier agent may have left a timer.
+    """
     timer = state.timer
     if state.settings.once or (timer is None and not _is_asked(state)):
         return StepResult(state)
@@ -37,7 +41,7 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 
 
 def on_timer_answered(state: AgentState, event: TimerAnswered, clocks: Clocks) -> StepResult:
-    """Record the timer, or when to try again."""
+    """Record and log that systemd has set or removed the wake-up timer, or else retry with back-off."""
     timer = state.timer or WakeTimer(at=None)
     problem = SetProblem(_PART, event.problem, "warning")
     if not event.problem:
@@ -76,4 +80,8 @@ def _is_asked(state: AgentState) -> bool:
 
 
 def _is_same(one: datetime | None, other: datetime | None) -> bool:
+    """Whether two alarms are so close that the wake-up timer need not be set again. None is no alarm.
+
+    If the host's clock is wrong, each read of the Node gives a slightly different time.
+    """
     return abs(one - other) <= _SAME if one and other else one == other

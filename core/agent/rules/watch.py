@@ -18,7 +18,10 @@ _HANGS_AFTER: Final = 10.0
 
 
 def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> StepResult:
-    """Store the readings of the host, and continue or restart the count of the owner's absence."""
+    """Store the readings of the host, and continue or restart the count of the owner's absence.
+
+    An agent that may have missed the owner does not count the owner as away. Changed problems go to /readyz.
+    """
     before = state.watch
     state = evolve(state, watch=_with_readings(state, event, clocks))
     triggers = trigger_states(state)
@@ -72,7 +75,10 @@ def hangs(state: AgentState, clocks: Clocks) -> bool:
 
 
 def _with_readings(state: AgentState, event: HostChecked, clocks: Clocks) -> Watch:
-    """Return a new `Watch` with the readings in the event, and the updated processor usage."""
+    """Return what the agent keeps of a check of the host: the desktop, the owner's load, and hanging reads.
+
+    Without processor times in the event, the measurement of the load starts again.
+    """
     if event.processor_times is None:
         usage = ProcessorUsage()
         load_problem = event.load_problem or None
