@@ -60,7 +60,7 @@ def call(bus: DBusConnection, to: DBusAddress, method: str, signature: str = "",
 
 
 def value_of(bus: DBusConnection, owner: DBusAddress, name: str) -> Any:
-    """Return a D-Bus property of the object `owner`; None if the property or the object does not exist."""
+    """Return a D-Bus property of the object `owner`; None after any D-Bus error, as if it is missing."""
     try:
         return call(bus, owner.with_interface(PROPERTIES), "Get", "ss", owner.interface, name)[0][1]
     except DBusErrorResponse:

@@ -119,7 +119,7 @@ def call(function: Callable[[], T]) -> T:
 
 
 def waiting() -> int:
-    """Return the number of guarded reads that have not returned."""
+    """Return how many reads of /proc run or hang now. Callers limit it, since each takes a thread."""
     return len(_READS)
 
 

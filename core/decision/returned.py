@@ -19,10 +19,10 @@ from fivespot.core.names import FINALIZER
 
 
 def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple[Event, ...]]:
-    """Return the new `status.reclaim` and its Events: a reclaim becomes a hold, which may be released.
+    """Return the new `status.reclaim` and its Events: a finished reclaim becomes a hold.
 
     Call it once the host is back with its owner. The end of an existing hold follows the present
-    `rejoinAfter`.
+    `rejoinAfter`. Surviving pods stay listed only if the host may have missed its reset.
     """
     record = reclaim_record(context)
     if record is None:

@@ -177,7 +177,8 @@ class Programs:
 
         A match is remembered and reported, and a miss forgets the process. An undecided or hanging one is
         read again by the next scan. `_spared` has the processes that their arguments have excluded, so that a
-        later hang does not make them count by their name.
+        later hang does not make them count by their name. A miss forgets only the match that was known when
+        its read began.
         """
         if reading.matcher is not self._matcher:
             self.examine(reading.pid, announced=reading.announced)

@@ -34,7 +34,7 @@ class SessionMonitor:
             self._thread.start()
 
     def stop(self) -> None:
-        """End the thread when its connection ends."""
+        """Keep the thread from connecting again. It runs on until its connection to logind ends."""
         self._stopped.set()
 
     def desktop(self) -> Desktop:

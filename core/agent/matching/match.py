@@ -269,8 +269,8 @@ class _Group:
 def _spared(exceptions: Sequence[_Group], facts: ProcessFacts) -> Miss | Undecided | None:
     """Apply the `except:` patterns to a matching process. Return None if the process still counts.
 
-    Return a Miss if an exception matches, or if the process has ended before its arguments were read. Return
-    Undecided while it has no arguments yet.
+    Return a Miss if an exception matches, or if the process has ended before its arguments were read and has
+    left no child running. Return Undecided while it has no arguments yet.
     """
     if facts.in_exec and not facts.is_dead:
         return UNDECIDED  # an exception may be in the arguments

@@ -80,7 +80,8 @@ class Keep:
 def keep_of(ends: Mapping[int, datetime], now: datetime, uptime: float) -> Keep:
     """Return a keep, not yet written to a Node, that lasts until the latest of the users' end times.
 
-    `ends` has these times by uid. If it is empty, the result cancels the keep.
+    `ends` has these times by uid. If it is empty, the result cancels the keep. The keep stores `uptime`, the
+    seconds since the boot, and each user's distance from the latest end. So a set clock does no harm.
     """
     until = max(ends.values(), default=CANCELLED)
     authors = tuple((uid, (until - end).total_seconds()) for uid, end in ends.items())

@@ -72,8 +72,8 @@ def _was_just_deleted(context: CapiContext, since: datetime | None) -> bool:
 def _unseen(context: CapiContext) -> ConditionState | None:
     """Return HostReset as Unknown if the ScheduledMachine is being deleted, and its Node cannot be seen.
 
-    Nothing then shows that the host is on for its reset. Return None if the Cluster is deleted, too, or if
-    the Machine has no Node.
+    The caller has found the latter. The host may then be off, and miss the removal of its kubelet.
+    Return None if the Cluster is deleted, too, or if the Machine has no Node.
     """
     capi = context.running
     spec = context.machine.spec

@@ -100,5 +100,6 @@ def needs_proof(context: CapiContext) -> bool:
 
     It does if the owner waits for a host whose Node has no Machine in our cache. The caller reads the Machine
     first, so that it never stops the pods of a Machine that a user has created under the same name.
+    `name_is_free` is true once such a read has found no Machine.
     """
     return not context.name_is_free and orphaned_node.wanted_back(context) is not None

@@ -123,9 +123,9 @@ def _labels(
 def _lower_keep(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Return the patch that lowers the Node's `kept-until` if it is more than a week ahead.
 
-    An older admission policy refuses this patch, so it comes after all other upkeep.
-
-    The owner's keep lasts a week at most; a later time may come from a wrong clock on the host.
+    The owner's keep lasts a week at most; a later time may come from a wrong clock on the host. The context
+    has the end after that limit. An older admission policy refuses this patch, so it comes after all other
+    upkeep.
     """
     if (until := context.facts.need.host.kept_until) is None or until == keys.KEPT_UNTIL.on(node):
         return ()

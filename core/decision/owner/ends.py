@@ -36,7 +36,7 @@ class Ends:
 
     @property
     def owner_event(self) -> str:
-        """The owner's absence or chosen time that ends the cause, in words; empty if neither does."""
+        """What lets the host be lent again, for a table: the owner's absence or chosen time; else empty."""
         if self.absence:
             return messages.away(self.absence.text)
         return messages.NAMED_TIME if self.keeping else ""

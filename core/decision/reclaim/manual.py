@@ -78,8 +78,8 @@ def release_command(namespace: str, *names: str) -> str:
 def request_by_hand(machine: MachineView, text: str, at: datetime) -> dict[str, str]:
     """Return the Node annotations for an operator's reclaim request with the reason `text`.
 
-    On a plain Node, the reason is worded so that it cannot pass for the agent's. Elsewhere the cause of a
-    request does not matter.
+    On a plain Node, the reason is worded so that it cannot pass for the agent's: there, the reason decides
+    what ends the hold. With Cluster API it does not.
     """
     return request_annotations(reason_by_hand(text) if machine.intent.node_name else text, at)
 
