@@ -20,6 +20,13 @@ class Days:
     last: int
 
 
+def common_days(one: Days, other: Days) -> Days | None:
+    """Return the days that are in both ranges; None if there are none."""
+    first = max(one.first, other.first)
+    last = min(one.last, other.last)
+    return Days(first, last) if first <= last else None
+
+
 def weekday(day: int) -> int:
     """Return the weekday, 0 for Monday. 1970-01-01 was a Thursday."""
     return (day + 3) % 7

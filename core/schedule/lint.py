@@ -19,7 +19,7 @@ from fivespot.core.instant import FIRST_SECOND, format_instant, from_seconds, se
 from fivespot.core.schedule import grammar
 from fivespot.core.schedule.closed_dates import dates_still_open
 from fivespot.core.schedule.dated import BEGINNING
-from fivespot.core.schedule.dates import Days, days_of, format_clock, format_day
+from fivespot.core.schedule.dates import Days, common_days, days_of, format_clock, format_day
 from fivespot.core.schedule.engine import Schedule
 from fivespot.core.schedule.gaps import short_gaps
 from fivespot.core.schedule.line import DAY, Line
@@ -191,7 +191,7 @@ def _overrides(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advic
         # To end a window at midnight is no attempt to open its date.
         if override.windows is None and (override.open, override.close) != (None, "24:00"):
             for position, days in enumerate(map(days_of, override.dates)):
-                if any(_overlap(days, holiday) for holiday in holidays):
+                if any(common_days(days, holiday) for holiday in holidays):
                     text = (
                         "open and close do not reopen a holiday; to open on a holiday, "
                         "give the override windows"
@@ -243,7 +243,3 @@ def _base_field(checked: ScheduleSpec) -> str:
     if checked.windows is not None:
         return "windows"
     return "hoursOfDay" if isinstance(checked, TimeBasedSpec) else "sessions"
-
-
-def _overlap(one: Days, other: Days) -> bool:
-    return one.first <= other.last and other.first <= one.last

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Final
 
-from fivespot.core.schedule.dates import Days, days_of, format_day
+from fivespot.core.schedule.dates import Days, common_days, days_of, format_day
 from fivespot.core.schedule.spec import ScheduleSpec
 
 _NAMED: Final = 5
@@ -12,12 +12,13 @@ _NAMED: Final = 5
 def reopened_holidays(spec: ScheduleSpec, within: Days) -> Iterator[tuple[str, str, str]]:
     """Yield field, value and advice for each holiday that an override reopens on a day in `within`.
 
-    An override with windows takes precedence over a holiday, so `lint` warns that the holiday has no effect.
+    An override with windows takes precedence over a holiday, so the holiday has no effect on those days.
     """
     opened = sorted(days_of(text) for entry in spec.overrides if entry.windows for text in entry.dates)
     for index, text in enumerate(spec.holidays):
-        holiday = _common(days_of(text), within)
-        found = [it for it in (_common(holiday, days) for days in opened) if it.first <= it.last]
+        if (holiday := common_days(days_of(text), within)) is None:
+            continue
+        found = [common for days in opened if (common := common_days(holiday, days))]
         if found:
             more = f" and {len(found) - _NAMED} more" if len(found) > _NAMED else ""
             advice = (
@@ -26,11 +27,6 @@ def reopened_holidays(spec: ScheduleSpec, within: Days) -> Iterator[tuple[str, s
                 "as in docs/everyday.md#an-exam-week"
             )
             yield f"holidays[{index}]", text, advice
-
-
-def _common(one: Days, other: Days) -> Days:
-    """Return the days of both. If there are none, `first` is after `last`."""
-    return Days(max(one.first, other.first), min(one.last, other.last))
 
 
 def _shown(days: Days) -> str:
