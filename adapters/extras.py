@@ -15,7 +15,7 @@ _TOOLS: Final = {
 
 
 def how_to_install(extra: str) -> str:
-    """Return the advice to install a missing extra, with the command for pip, pipx or uv, whichever is used.
+    """Return advice with the command that adds an extra, for the installer of 5-Spot: pip, pipx or uv.
 
     The command also names the installed extras, because uv removes the extras that are not named.
     """

@@ -16,7 +16,7 @@ class _Escaping:
     encoding = "utf-8"
 
     def __init__(self, stream: TextIO, before_write: Callable[[TextIO], None]) -> None:
-        """Wrap a text stream, so that no terminal obeys control characters in what is written to it.
+        """Wrap a text stream, and escape the control characters of each write.
 
         `before_write` runs before each write, for example to clear a spinner. `layout` and `style` can be
         replaced to fold lines and to add colours; at first they change nothing.
@@ -72,7 +72,7 @@ def drop_output() -> None:
 def lay_out(stream: Any, layout: Callable[[str], str]) -> None:
     """Apply `layout` to each text for a stream of `escaped_streams`, until the end of that block.
 
-    A layout rearranges the text, for example by folding long lines. Any other stream is left as it is.
+    A layout rearranges the text, for example by folding long lines. Other streams are not changed.
     """
     if isinstance(stream, _Escaping):
         stream.layout = layout

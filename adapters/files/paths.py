@@ -135,7 +135,7 @@ def read_file(path: str) -> Text | Problem:
 
 
 def _decoded(name: str, data: bytes) -> Text:
-    """Return a file's bytes as a Text in UTF-8. If they are too many or no text, its `fault` says so."""
+    """Return a file's bytes as a Text in UTF-8. `fault` is set if it is too large, or is no text."""
     encoding = "utf-16" if is_marked_utf16(data) else "utf-8"
     if len(data) > MAX_BYTES:
         fault = problem(name, 0, None, f"it holds more than {MAX_BYTES // 2**20} MiB; split it")

@@ -74,7 +74,7 @@ class Cluster:
     def apply(self, documents: Iterable[Mapping[str, Any]]) -> list[Mapping[str, Any]]:
         """Create objects as `kubectl apply` does. Return those whose kind the server does not serve.
 
-        CRDs and namespaces come first. An object that exists already is left as it is.
+        CRDs and namespaces come first. An object that exists already is not changed.
 
         Raises:
             Refused: the server refuses an object.

@@ -205,7 +205,7 @@ def run(
 ) -> T:
     """Run a coroutine in its own event loop, which advances the selector's clock.
 
-    The selector is told of anyio's worker threads, so that the virtual clock waits for them. `loop` makes
+    The selector counts anyio's worker threads, so that the virtual clock waits for them. `loop` makes
     another event loop than the default VirtualLoop.
     """
 

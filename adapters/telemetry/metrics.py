@@ -275,9 +275,9 @@ class Metrics:
     def status_written(self, machine: MachineView, tally: Tally) -> None:
         """Count the changes that one write of a machine's status reports.
 
-        `tally` says what has happened since the last status, such as the end of a drain or a new reclaim.
+        `tally` has the events since the last status, such as the end of a drain or a new reclaim.
         """
-        (namespace, provider_kind) = _scope(machine)
+        namespace, provider_kind = _scope(machine)
         name = machine.metadata.name
         if tally.killed:
             self._kills.inc()

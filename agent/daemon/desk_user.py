@@ -10,7 +10,7 @@ class DeskUser:
     """Asks logind who is logged in at the screen. Concurrent callers share one call of logind."""
 
     def __init__(self) -> None:
-        """Prepare to ask logind who is at the screen.
+        """Prepare to read the user at the screen from logind.
 
         `_call` is the thread of the latest call, and the list of sessions that it fills.
         """

@@ -28,7 +28,7 @@ def read_events(
     or `closed` during the events. `margins` lengthens each event by `--before` and `--after`.
     """
     where = zone(timezone) if timezone else None
-    (first, last) = days
+    first, last = days
     with progress(f"reading {path}"):
         found = event_file(path, where, first, last, margins)
     active = during == "open"

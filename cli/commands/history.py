@@ -83,7 +83,7 @@ def command(
     last change in it. It only reads, and its exit status is 0 also if a host has lost a window.
     """  # noqa: D301 - click keeps the lines after a backspace
     if paths:
-        (fleet, at) = _from_files(paths, selection, allowed)
+        fleet, at = _from_files(paths, selection, allowed)
         outages = Outages()
     else:
         needs_zone = not display_tz and (output == "html" or len(selection.names) == 1)

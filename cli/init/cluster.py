@@ -12,6 +12,7 @@ from click.core import ParameterSource
 from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.terminal import progress
+from fivespot.core.bodies import labels_of
 from fivespot.core.decision.observation import NodeView, PodView
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.errors import FivespotError
@@ -27,7 +28,7 @@ UNCHECKED: Final = (
     "nothing was printed, because it might replace a schedule or a machine; "
     "--overwrite prints it without this check, and `kubectl create` replaces nothing"
 )
-_ANSWER_TIMEOUT: Final = 5
+_RESPONSE_TIMEOUT: Final = 5
 """Seconds to wait for the first response of the cluster, if the command also works without it."""
 _REPLACES: Final = (
     "an apply replaces schedules and machines of the same names; preview it with `5spot diff FILE`"
@@ -55,7 +56,7 @@ class ClusterReading:
     notes: list[str] = attrs.field(factory=list)
 
     @property
-    def lent(self) -> set[str]:
+    def with_machine(self) -> set[str]:
         """The hosts that have a machine in a namespace of the sheet."""
         return {host_of(it) for existing in self.existing.values() for it in existing.here}
 
@@ -83,7 +84,7 @@ def read_cluster(
     source = click.get_current_context().get_parameter_source
     is_named = ParameterSource.COMMANDLINE in map(source, ("kubeconfig", "context", "acting_as", "as_group"))
     is_required = (is_named or options.pattern.is_plain) and not options.overwrite
-    limit = None if is_required else _ANSWER_TIMEOUT
+    limit = None if is_required else _RESPONSE_TIMEOUT
     read = ClusterReading()
 
     async def connect_and_read() -> None:
@@ -159,8 +160,10 @@ async def _read_nodes(gateway: "Gateway", read: ClusterReading, machines: Sequen
         read.notes.append(warning(f"the Nodes could not be read\n  {one_line(str(error))}"))
         return
     read.nodes = {name: read_node(body) for name, body in bodies.items()}
-    read.node_labels = {name: body["metadata"].get("labels") or {} for name, body in bodies.items()}
+    read.node_labels = {name: labels_of(body) for name, body in bodies.items()}
     names = [name for name in map(host_of, machines) if name in bodies]
-    lent = read.lent
-    read.pods = await existing.read_pods(gateway, [read.nodes[name] for name in names if name not in lent])
+    with_machine = read.with_machine
+    read.pods = await existing.read_pods(
+        gateway, [read.nodes[name] for name in names if name not in with_machine]
+    )
     read.notes += system_notes(bodies[name] for name in names)

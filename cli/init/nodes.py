@@ -12,6 +12,7 @@ from fivespot.cli.init.pattern import InitOptions
 from fivespot.cli.options.cluster import ClusterAccess
 from fivespot.cli.output import echo_manifests, echo_remarks
 from fivespot.cli.terminal import progress
+from fivespot.core.bodies import labels_of
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.reading.child_cluster import read_node
 from fivespot.core.errors import FivespotError
@@ -64,7 +65,7 @@ async def _compute(
         with progress("reading the cluster"):
             bodies = await read_nodes(gateway)
             namespace = options.pattern.machine["metadata"].get("namespace") or gateway.namespace
-            labels = {name: it["metadata"].get("labels") or {} for name, it in bodies.items()}
+            labels = {name: labels_of(it) for name, it in bodies.items()}
             names, of_choice = chosen(texts, labels)
             nodes, refused = lendable([read_node(bodies[name]) for name in names])
             wanted = node_manifests(nodes, options.pattern, namespace)
@@ -72,9 +73,9 @@ async def _compute(
             existing, unread = await _existing(gateway, namespace, options)
             found = _output(options, attrs.evolve(wanted, machines=machines), nodes, existing)
             printed = set(map(host_of, found.machines))
-            lent = set(map(host_of, stored_machines(found.machines, existing)))
+            with_machine = set(map(host_of, stored_machines(found.machines, existing)))
             nodes = [node for node in nodes if node.name in printed]
-            new = [node for node in nodes if node.name not in lent]
+            new = [node for node in nodes if node.name not in with_machine]
             pods = await read_pods(gateway, new)
     heading = f"{counted(len(nodes), 'machine')} in namespace {namespace}"
     of_found = [*of_choice, *refused, *of_labels, *unread, *found.notes]
@@ -86,7 +87,7 @@ async def _compute(
         *options.notes,
         *of_found,
         *system_notes(bodies[node.name] for node in nodes),
-        *consent_notes(nodes, namespace, lent=lent),
+        *consent_notes(nodes, namespace, with_machine=with_machine),
     ]
 
 

@@ -58,7 +58,7 @@ def print_rows(
     manifests, notes = _manifests(options, sheet, labels, file.name)
     read = read_cluster(cluster, options, [it for it in manifests if it["kind"] == MACHINE_KIND])
     if read.nodes is not None:
-        require_no_problems([*node_problems(sheet.rows, read.nodes, read.lent, file.name)], "printed")
+        require_no_problems([*node_problems(sheet.rows, read.nodes, read.with_machine, file.name)], "printed")
     if options.pattern.is_plain:
         of_nodes = [key for key in options.labels if column_name(key) not in labels]
         manifests, of_labels = _with_node_labels(manifests, of_nodes, read)
@@ -195,13 +195,15 @@ def _node_notes(machines: Sequence[Manifest], read: ClusterReading, pattern: Fle
     names = {namespace: [*map(host_of, same)] for namespace, same in by_namespace.items()}
     if (nodes := read.nodes) is None:
         return unchecked_notes(names)
-    lent = read.lent
-    new = [nodes[name] for name in map(host_of, machines) if name not in lent]
+    with_machine = read.with_machine
+    new = [nodes[name] for name in map(host_of, machines) if name not in with_machine]
     notes = drain_notes(new, read.pods, at_once=waits_for_owner(pattern.machine))
     if gone := [name for name in map(host_of, machines) if name not in nodes]:
         notes.append(warning(f"these Nodes have a machine, but are not registered: {listed(gone, 20)}"))
     for namespace, same in names.items():
-        notes += consent_notes([nodes[name] for name in same if name in nodes], namespace, lent=lent)
+        notes += consent_notes(
+            [nodes[name] for name in same if name in nodes], namespace, with_machine=with_machine
+        )
     return notes
 
 

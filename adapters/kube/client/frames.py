@@ -150,7 +150,7 @@ def _slim(body: Object) -> Object:
 
     Three cases keep what decisions and commands need. An object with a reclaim request keeps all entries. A
     ScheduledMachine keeps the entries that users wrote. A pod whose creator set `nodeName`, bypassing the
-    scheduler, keeps one entry that says so.
+    scheduler, keeps one entry that names this field.
     """
     metadata = body.get("metadata")
     if isinstance(metadata, dict) and "managedFields" in metadata and not has_request(metadata):

@@ -153,7 +153,7 @@ class Reflector(Generic[V]):
         return list(self._state.objects.values())
 
     def last_known(self) -> dict[Key, V]:
-        """Return the cache; while the kind is not served, the cache as it was before. Do not modify it.
+        """Return the cache. While the kind is not served, return its last content. Do not modify it.
 
         If the kind returns, the caller compares this with the new list to find the deleted objects.
         """

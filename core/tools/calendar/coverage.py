@@ -60,7 +60,7 @@ def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:
     """
     events = calendar.events
     zone = calendar.zone
-    (begins, ends) = calendar.known()
+    begins, ends = calendar.known()
     for edge, side in ((begins, f"before {calendar.first}"), (ends, f"after {calendar.last}")):
         if cut := [event for event in events if event.start < edge < event.end]:
             names = ", ".join(dict.fromkeys(event.label for event in cut))

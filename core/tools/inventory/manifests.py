@@ -160,18 +160,18 @@ def _objections(
 
 
 def node_problems(
-    rows: Sequence[SheetRow], nodes: Mapping[str, NodeView], lent: Collection[str], file: str
+    rows: Sequence[SheetRow], nodes: Mapping[str, NodeView], with_machine: Collection[str], file: str
 ) -> Iterator[Problem]:
     """Yield a problem for each valid row whose Node does not exist, or must not be lent.
 
-    `lent` has the Nodes that have a machine. Such a Node may be missing while its host is installed again.
+    `with_machine` names the Nodes that have a machine. One may be missing while its host is installed again.
     """
     for row in rows:
         name = as_name(row.cells["name"])
         if name in nodes:
             if why := why_never_lent(nodes[name]):
                 yield _problem(file, row, "name", f"{why}; begin the row with # to leave it out")
-        elif name not in lent:
+        elif name not in with_machine:
             remedy = "no Node has this name, so correct it, or begin the row with # to leave it out"
             yield _problem(file, row, "name", f"{remedy}; {similar_node(name, nodes)}")
 

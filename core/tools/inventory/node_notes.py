@@ -80,13 +80,15 @@ def drain_notes(
     return [f"5-Spot closes a Node and drains it {when}; static pods and those of DaemonSets stay", *notes]
 
 
-def consent_notes(nodes: Sequence[NodeView], namespace: str, *, lent: Collection[str] = ()) -> list[str]:
+def consent_notes(
+    nodes: Sequence[NodeView], namespace: str, *, with_machine: Collection[str] = ()
+) -> list[str]:
     """Return notes on what the Nodes need before they can be lent from `namespace`.
 
-    The last note is the command that sets the consent label, unless all Nodes have it. `lent` names the Nodes
-    that have a machine already; if they have consented, they need nothing.
+    The last note is the command that sets the consent label, unless all Nodes have it. `with_machine` names
+    the Nodes that have a machine already; if they have consented, they need nothing.
     """
-    nodes = [node for node in nodes if node.name not in lent or node.labels.get(CONSENT) != namespace]
+    nodes = [node for node in nodes if node.name not in with_machine or node.labels.get(CONSENT) != namespace]
     if not nodes:
         return []
     flag = f"--register-with-taints={CLOSED_TAINT}:NoSchedule"

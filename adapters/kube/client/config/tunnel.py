@@ -28,7 +28,7 @@ def open_tunnel(proxy: str, server: str, seconds: float) -> socket.socket:
         OSError: the proxy cannot be reached, or refuses.
     """
     parts = urlsplit(proxy)
-    (host, port) = host_and_port(server)
+    host, port = host_and_port(server)
     login = (
         [unquote_to_bytes(text or "") for text in (parts.username, parts.password)] if parts.username else []
     )

@@ -139,7 +139,7 @@ class ChildWrites:
     async def _change_node(self, action: act.ChangeNode) -> None:
         """Change a Node's taints, cordon, labels and annotations in one patch, at the given resourceVersion.
 
-        If `taints` or `cordoned` is None, that field stays as it is.
+        If `taints` or `cordoned` is None, that field is not changed.
         """
         spec: dict[str, Any] = {}
         if action.taints is not None:
