@@ -35,7 +35,7 @@ def next_record(context: ReconcileContext, status: ScheduledMachineStatus) -> Ma
     """
     now = context.now.replace(microsecond=0)
     stored = context.status.record
-    state = _state_in(context, status)
+    state = _present_use(context, status)
     if stored is None or not is_sound(stored):
         stored = MachineRecord(counted_until=now, use=Use.NOT_OFFERED.value)
     elif stored.counted_until < now:
@@ -44,42 +44,55 @@ def next_record(context: ReconcileContext, status: ScheduledMachineStatus) -> Ma
         stored = with_stretches(stored, stretches)
     elif stored.counted_until > now:
         stored = _after_setback(stored, now)
-    due = _offer_changes_at(context, status)
+    changes_at = _offer_changes_at(context, status)
+    if changes_at is not None:
+        changes_at = changes_at.replace(microsecond=0) if changes_at > now else None
     return attrs.evolve(
         stored,
         use=state.use.value,
         reason=state.reason,
-        offer_changes_at=due.replace(microsecond=0) if due is not None and due > now else None,
+        offer_changes_at=changes_at,
     )
 
 
-def _state_in(context: ReconcileContext, status: ScheduledMachineStatus) -> UseAndReason:
+def _present_use(context: ReconcileContext, status: ScheduledMachineStatus) -> UseAndReason:
     """Return the category in which the host's time counts from now on, such as lent, owner or fault.
 
     `5spot history` sums up the time by these categories. `status` is the new status.
     """
     if _override_on(context) is None:
-        overdue = overdue_at(context.verdict)
-        if overdue is not None and context.now >= overdue and is_punctual(context.machine.intent.schedule):
+        if _has_provider_stalled(context):
             return UseAndReason(Use.UNWATCHED)
         if not context.schedule.active:
             return UseAndReason(Use.NOT_OFFERED)
     if not offer_of(context.facts).up:
         return UseAndReason(Use.ADMINISTRATOR)
-    as_wanted = condition(status.conditions, reasons.AS_WANTED)
-    fault = as_wanted.reason if as_wanted is not None and as_wanted.status == "False" else None
     if context.target.decider in _OF_OWNER:
-        hiding = (reason_of(status, each) for each in (reasons.READY, reasons.AGENT_READY))
-        reason = next((each for each in hiding if each in _HIDES_OWNER), None)
-        return UseAndReason(Use.FAULT, reason) if reason else UseAndReason(Use.OWNER)
+        return _use_while_owner_decides(status)
     if status.ready:
-        return _of_open_node(context, status)
-    if fault is not None:
-        return UseAndReason(Use.FAULT, fault)
+        return _use_of_open_node(context, status)
+    as_wanted = condition(status.conditions, reasons.AS_WANTED)
+    if as_wanted is not None and as_wanted.status == "False":
+        return UseAndReason(Use.FAULT, as_wanted.reason)
     return UseAndReason(Use.ADMINISTRATOR if context.paused_by is not None else Use.JOINING)
 
 
-def _of_open_node(context: ReconcileContext, status: ScheduledMachineStatus) -> UseAndReason:
+def _has_provider_stalled(context: ReconcileContext) -> bool:
+    """Whether a provider that changes its answer on time is overdue with the change that it announced."""
+    overdue = overdue_at(context.verdict)
+    return overdue is not None and context.now >= overdue and is_punctual(context.machine.intent.schedule)
+
+
+def _use_while_owner_decides(status: ScheduledMachineStatus) -> UseAndReason:
+    """Count the time for the owner, unless a fault hides whether the owner still needs the host."""
+    for condition_type in (reasons.READY, reasons.AGENT_READY):
+        reason = reason_of(status, condition_type)
+        if reason in _HIDES_OWNER:
+            return UseAndReason(Use.FAULT, reason)
+    return UseAndReason(Use.OWNER)
+
+
+def _use_of_open_node(context: ReconcileContext, status: ScheduledMachineStatus) -> UseAndReason:
     """Return the category for the time of an open Node. A fault counts only if it keeps pods off the Node."""
     if value_of(context.node) is None:
         return UseAndReason(Use.UNKNOWN)

@@ -1,5 +1,6 @@
 """What a host has done since the last write of its status, also if no controller has watched it all the time.
 
+A stretch is a time in which the host had one use, such as lent, joining or unknown.
 The controller and `5spot history` use the same rules. Only the controller sees how that time has ended.
 """
 
@@ -47,28 +48,20 @@ def stretches_since(
     outage: Unseen | None,
     present: SeenNow | None = None,
 ) -> Iterator[Stretch]:
-    """Split the time from the record's `countedUntil` to `now` into stretches, each with one use.
+    """Split the time from the record's `countedUntil` to `now` into stretches, each with one use of the host.
 
     `conditions` are those that were stored with the record. `outage` is a known period without a controller.
     `present` is what the reconcile sees now; None outside a reconcile.
-
-    A use is the category in which a host's time counts in `5spot history`, such as lent, joining or unknown.
     """
-    before = state_of(record)
-    if outage is not None and outage.until is not None:
-        # After that outage, a controller has found the status right. So an open Node has stayed open.
-        begin = _begin_of(outage, record)
-        was_lent = before == _LENT and not _is_after(outage.ready_changed_at, begin + _NO_GAP)
-        if before.is_offered and not was_lent and outage.until - begin > _NO_GAP:
-            yield Stretch(min(begin, now), before)
-            yield Stretch(min(outage.until.replace(microsecond=0), now), _UNKNOWN)
+    if outage is not None and (ended_at := _end_of(outage, record)) is not None:
+        yield from _until_end_of_outage(record, outage, min(ended_at, now))
         outage = None
     lost_at = _lost_sight_at(record, conditions, now, outage)
     if lost_at is None:
-        yield from _watched(record, now, present)
+        yield from _with_controller(record, now, present)
     else:
-        yield Stretch(lost_at, before)
-        yield from _unwatched(record, lost_at, now, present or SeenNow(_UNWATCHED))
+        yield Stretch(lost_at, state_of(record))
+        yield from _without_controller(record, lost_at, now, present or SeenNow(_UNWATCHED))
 
 
 def _is_after(at: datetime | None, other: datetime) -> bool:
@@ -81,78 +74,115 @@ def _begin_of(outage: Unseen, record: MachineRecord) -> datetime:
     return max(since, record.counted_until)
 
 
+def _end_of(outage: Unseen, record: MachineRecord) -> datetime | None:
+    """Return when a new leader ended an outage by finding the status right; None if it has not.
+
+    After the schedule's announced change, that proves nothing: the leader's cache may still have had the
+    provider's previous answer.
+    """
+    changes_at = record.offer_changes_at
+    if outage.until is None or (changes_at is not None and outage.until > changes_at):
+        return None
+    return outage.until.replace(microsecond=0)
+
+
+def _was_lent_throughout(record: MachineRecord, since: datetime, ready_changed_at: datetime | None) -> bool:
+    """Whether a Node that is still open after an outage was lent before it, and has stayed Ready."""
+    return state_of(record) == _LENT and not _is_after(ready_changed_at, since + _NO_GAP)
+
+
+def _until_end_of_outage(record: MachineRecord, outage: Unseen, ended_at: datetime) -> Iterator[Stretch]:
+    """Yield the stretches up to the end of an outage after which the stored status was still right.
+
+    Yield none if the stored use counts for the outage, too: the host was not offered, or lent throughout.
+    """
+    before = state_of(record)
+    began_at = _begin_of(outage, record)
+    if not before.is_offered or ended_at - began_at <= _NO_GAP:
+        return
+    if not _was_lent_throughout(record, began_at, outage.ready_changed_at):
+        yield Stretch(began_at, before)
+        yield Stretch(ended_at, _UNKNOWN)
+
+
 def _lost_sight_at(
     record: MachineRecord, conditions: tuple[Condition, ...], now: datetime, outage: Unseen | None
 ) -> datetime | None:
     """Return since when no controller has updated the record; None if there was no such outage.
 
     The signs are a known `outage`, an announced change of the schedule that the record has missed, and
-    `conditions` that are newer than the record. The time after it cannot be counted as observed.
+    `conditions` that are newer than the record.
     """
-    signs = [_begin_of(outage, record)] if outage is not None else []
-    if (due := record.offer_changes_at) is not None and now - due > _MISSED:
-        signs.append(max(due, record.counted_until))
-    # An earlier release has changed the status, as after a rollback that has left the CRD.
-    changes = (each.last_transition_time for each in conditions if each.type in reasons.CONDITION_TYPES)
-    if any(at is not None and at - record.counted_until > _NO_GAP and at <= now for at in changes):
+    signs = []
+    if outage is not None:
+        signs.append(_begin_of(outage, record))
+    changes_at = record.offer_changes_at
+    if changes_at is not None and now - changes_at > _MISSED:
+        signs.append(max(changes_at, record.counted_until))
+    if _has_newer_condition(record, conditions, now):
         signs.append(record.counted_until)
     lost_at = min(signs, default=now)
     return lost_at if now - lost_at > _NO_GAP else None
 
 
-def _watched(record: MachineRecord, now: datetime, present: SeenNow | None) -> Iterator[Stretch]:
+def _has_newer_condition(record: MachineRecord, conditions: tuple[Condition, ...], now: datetime) -> bool:
+    """Whether one of our conditions has changed, and the record was not updated with it.
+
+    An earlier release does that, after a rollback that has left the CRD.
+    """
+    changes = (each.last_transition_time for each in conditions if each.type in reasons.CONDITION_TYPES)
+    return any(at is not None and at - record.counted_until > _NO_GAP and at <= now for at in changes)
+
+
+def _with_controller(record: MachineRecord, now: datetime, present: SeenNow | None) -> Iterator[Stretch]:
     """Yield the stretches since the record's last update, for a time in which a controller was running.
 
     A window begins and ends when the provider changes its answer, and not at the later write of the status.
-
-    A stretch is a time in which the host had one use, such as lent. `present` is what the reconcile sees now;
-    None outside a reconcile.
     """
     before = state_of(record)
-    at = present.answered_at if present is not None else None
-    if present is None or at is None or not max(record.counted_until, now - OVERDUE) < at < now:
+    answered_at = present.answered_at if present is not None else None
+    earliest = max(record.counted_until, now - OVERDUE)
+    if present is None or answered_at is None or not earliest < answered_at < now:
         yield Stretch(now, before)
     elif before.is_offered and present.state.use is Use.NOT_OFFERED:
-        yield from (Stretch(at, before), Stretch(now, present.state))
+        yield Stretch(answered_at, before)
+        yield Stretch(now, present.state)
     elif before.use is Use.NOT_OFFERED and present.state.is_offered:
-        yield from (Stretch(at, before), Stretch(now, _JOINING if present.state == _LENT else present.state))
+        yield Stretch(answered_at, before)
+        yield Stretch(now, _JOINING if present.state == _LENT else present.state)
     else:
         yield Stretch(now, before)
 
 
-def _unwatched(
+def _without_controller(
     record: MachineRecord, lost_at: datetime, now: datetime, present: SeenNow
 ) -> Iterator[Stretch]:
     """Yield the stretches from `lost_at` to `now`, a time in which no controller was running.
 
-    Whether the host was offered is known only until the stored announced change, and since the provider's
-    last change. The time in between counts as unwatched.
-
-    A stretch is a time with one use of the host. Offered time counts as lent only if `present`, the state
-    now, shows that the same loan went on and the Node stayed Ready. Otherwise its use is unknown.
+    Whether the host was offered is known only until the schedule's announced change, and since the provider's
+    last change. The time in between counts as unwatched. Offered time counts as lent if the same loan went on
+    throughout, and else as unknown.
     """
     before = state_of(record)
     after = present.state
-    due = record.offer_changes_at
-    was_lent = (
-        before == _LENT
-        and present.has_stayed_open
-        and not _is_after(present.ready_changed_at, lost_at + _NO_GAP)
-    )
-    in_window = _LENT if was_lent else _UNKNOWN
-    first, last = (in_window if each.is_offered else each for each in (before, after))
+    was_lent = present.has_stayed_open and _was_lent_throughout(record, lost_at, present.ready_changed_at)
+    while_offered = _LENT if was_lent else _UNKNOWN
+    first_use = while_offered if before.is_offered else before
+    last_use = while_offered if after.is_offered else after
+    changes_at = record.offer_changes_at
     answered_at = present.answered_at if _is_after(present.answered_at, lost_at) else None
-    has_changed = before.is_offered != after.is_offered
-    if due is not None and due <= now:
-        yield Stretch(due, first)
-        if answered_at is not None and answered_at - due > _NO_GAP:
+    has_offer_changed = before.is_offered != after.is_offered
+    if changes_at is not None and changes_at <= now:
+        yield Stretch(changes_at, first_use)
+        if answered_at is not None and answered_at - changes_at > _NO_GAP:
             yield Stretch(min(answered_at, now), _UNWATCHED)
-        elif not has_changed:
+        elif not has_offer_changed:
             yield Stretch(now, _UNWATCHED)
-        yield Stretch(now, last)
+        yield Stretch(now, last_use)
     elif after == _UNWATCHED:
-        yield Stretch(now, first if due is not None else _UNWATCHED)
+        yield Stretch(now, first_use if changes_at is not None else _UNWATCHED)
     elif answered_at is not None:
-        yield from (Stretch(min(answered_at, now), _UNWATCHED), Stretch(now, last))
+        yield Stretch(min(answered_at, now), _UNWATCHED)
+        yield Stretch(now, last_use)
     else:
-        yield Stretch(now, _UNWATCHED if has_changed else first)
+        yield Stretch(now, _UNWATCHED if has_offer_changed else first_use)

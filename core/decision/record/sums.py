@@ -125,10 +125,15 @@ def _add_to_windows(windows: list[Period], start: datetime, end: datetime, state
 
     A window lasts until a time that is not offered. Unwatched time gets an entry of its own.
     """
-    last = windows[-1] if windows else None
-    if last is None or last.end != start or bool(last.unwatched) is state.is_offered:
+    if not windows or not _continues(windows[-1], start, state):
         windows.append(Period(start=start, end=start))
     windows[-1] = _with_seconds(windows[-1], start, end, state)
+
+
+def _continues(window: Period, start: datetime, state: UseAndReason) -> bool:
+    """Whether time that begins at `start` joins this window: without a gap, and both offered or unwatched."""
+    is_window_offered = not window.unwatched
+    return window.end == start and is_window_offered == state.is_offered
 
 
 def _add_to_months(months: list[Period], start: datetime, end: datetime, state: UseAndReason) -> None:
@@ -145,10 +150,11 @@ def _by_month(start: datetime, end: datetime) -> Iterator[tuple[datetime, dateti
 
     A machine's record keeps no older months.
     """
-    newer = month_of(end)
-    for month, limit in ((month_before(newer), newer), (newer, end)):
-        if (first := max(start, month)) < limit:
-            yield month, first, limit
+    last_month = month_of(end)
+    for month, part_end in ((month_before(last_month), last_month), (last_month, end)):
+        part_start = max(start, month)
+        if part_start < part_end:
+            yield month, part_start, part_end
 
 
 def _with_seconds(period: Period, start: datetime, end: datetime, state: UseAndReason) -> Period:

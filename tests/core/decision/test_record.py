@@ -97,6 +97,13 @@ OUTAGES = {
     "found open": (LENT, 12, 5, Unseen(at(1), at(3)), SeenNow(OWNER), [{"lent": 5}]),
     "past the end": (LENT, 12, 14, Unseen(at(1)), SeenNow(OUT, at(12), has_stayed_open=True), [{"lent": 12}]),
     "past the start": (OUT, 2, 5, Unseen(at(1)), SeenNow(LENT, at(2)), [{"unknown": 3}]),
+    # The new leader's cache still has the provider's previous answer.
+    "found right after the end": (
+        ASLEEP, 12, 12.07, Unseen(at(1), at(12.05)), SeenNow(OUT, at(12)), [{"fault": 1, "unknown": 11}]
+    ),
+    "found right after the start": (
+        OUT, 2, 2.05, Unseen(at(1), at(2.04)), SeenNow(LENT, at(2)), [{"unknown": 0.05}]
+    ),
     "between two windows": (OUT, 12, 5, Unseen(at(1)), SeenNow(OUT, at(-1)), []),
     "a whole window": (OUT, 2, 20, Unseen(at(1)), SeenNow(OUT, at(14)), [{"unwatched": 12}]),
     "also the provider": (OUT, 2, 20, Unseen(at(1)), SeenNow(OUT, at(-10)), [{"unwatched": 18}]),
