@@ -24,7 +24,7 @@ from fivespot.core.instant import later
 Cluster = tuple[str, str]
 """Namespace and name of a CAPI Cluster; for `spec.node`, of its Secret, or empty in the own cluster."""
 
-_AT_LEAST: Final = timedelta(minutes=1)
+_SHORTEST_JOIN_SLOT: Final = timedelta(minutes=1)
 
 
 class Stage(Enum):
@@ -42,7 +42,7 @@ class Caps:
     per_cluster: int | None = None
 
     @property
-    def none(self) -> bool:
+    def is_unlimited(self) -> bool:
         """Whether there is no limit."""
         return self.overall is None and self.per_cluster is None
 
@@ -112,16 +112,33 @@ class _StageSlots:
         Return the keys of the machines to requeue: those that got a slot, and those that have just asked and
         now have to wait, so that their status can say so.
         """
-        for key in [key for key, busy in self.busy.items() if busy.ends <= now]:
+        expired_keys = [key for key, busy in self.busy.items() if busy.ends <= now]
+        for key in expired_keys:
             self.expired[key] = self.busy.pop(key).until
-        everybody = {**self.waiting, **self.asking}
-        granted = admit(everybody.values(), (busy.claim for busy in self.busy.values()), self.caps)
+        without_slot = {**self.waiting, **self.asking}
+        granted = admit(without_slot.values(), (busy.claim for busy in self.busy.values()), self.caps)
         for key in granted:
-            self.busy[key] = _Busy(everybody.pop(key), ends)
-        answered = [*granted, *(key for key in self.asking if key in everybody)]
-        self.waiting = everybody
+            self.busy[key] = _Busy(without_slot.pop(key), ends)
+        newly_waiting = [key for key in self.asking if key in without_slot]
+        self.waiting = without_slot
         self.asking = {}
-        return answered
+        return [*granted, *newly_waiting]
+
+    def occupy(self, claim: Claim, until: datetime, now: float, wall_now: datetime) -> bool:
+        """Let a machine hold a slot until the time in its status. Return whether that slot is new.
+
+        A slot that has already expired is not renewed. `now` is monotonic.
+        """
+        busy = self.busy.get(claim.key)
+        if busy is not None and busy.until == until:
+            self.busy[claim.key] = attrs.evolve(busy, claim=claim)
+            return False
+        if self.expired.get(claim.key) == until:
+            return False
+        self.drop(claim.key)
+        seconds_left = (until - wall_now).total_seconds()
+        self.busy[claim.key] = _Busy(claim, ends=now + seconds_left, until=until)
+        return True
 
 
 class SlotTable:
@@ -138,7 +155,9 @@ class SlotTable:
         `policy` says for how long a joining machine may hold its slot.
         """
         # A stage without a cap needs no table, since no machine waits for it.
-        self._tables = {stage: _StageSlots(of) for stage, of in caps.items() if not of.none}
+        self._tables = {
+            stage: _StageSlots(limits) for stage, limits in caps.items() if not limits.is_unlimited
+        }
         self._policy = policy
         self.changed = False
 
@@ -148,7 +167,8 @@ class SlotTable:
         Return GRANTED, WAITING, or None until the next `deal` hands out the free slots. A stage without a
         limit is always granted. If the machine's last try has `failed`, other machines come first.
         """
-        if (table := self._tables.get(stage)) is None:
+        table = self._tables.get(stage)
+        if table is None:
             return Slot.GRANTED
         claim = claim_of(machine, failed=failed)
         if claim.key in table.busy:
@@ -168,18 +188,17 @@ class SlotTable:
         slot of the other stage, and an expired slot is not renewed. `now` is monotonic; `at` is the same time
         on the wall clock.
         """
-        if not self._tables or (found := under_way(machine.status, self._policy)) is None:
+        if not self._tables:
+            return
+        current = under_way(machine.status, self._policy)
+        if current is None:
             return
         claim = claim_of(machine)
         for stage, table in self._tables.items():
-            if stage is not found.stage:
+            if stage is current.stage:
+                self.changed |= table.occupy(claim, current.until, now, wall_now=at)
+            else:
                 self.changed |= table.drop(claim.key)
-            elif (before := table.busy.get(claim.key)) is not None and before.until == found.until:
-                table.busy[claim.key] = attrs.evolve(before, claim=claim)
-            elif table.expired.get(claim.key) != found.until:
-                table.drop(claim.key)
-                table.busy[claim.key] = _Busy(claim, now + (found.until - at).total_seconds(), found.until)
-                self.changed = True
 
     def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
         """Cancel a machine's request for a slot, because its decision begins neither a join nor a drain.
@@ -247,8 +266,10 @@ def _cluster_of(machine: MachineView) -> Cluster:
     intent = machine.intent
     if intent.in_own_cluster:
         return "", ""
-    name = intent.kubeconfig_secret[0] if intent.node_name else intent.cluster_name
-    return machine.metadata.namespace, name
+    if intent.node_name:
+        secret_name, _ = intent.kubeconfig_secret
+        return machine.metadata.namespace, secret_name
+    return machine.metadata.namespace, intent.cluster_name
 
 
 def admit(waiting: Iterable[Claim], under_way: Iterable[Claim], caps: Caps) -> tuple[str, ...]:
@@ -257,15 +278,15 @@ def admit(waiting: Iterable[Claim], under_way: Iterable[Claim], caps: Caps) -> t
     `under_way` are the machines that have a slot already. The order is by priority, then by age; machines
     whose last try has failed come last. A machine whose cluster is full does not block the machines after it.
     """
-    used = Counter(claim.cluster for claim in under_way)
-    total = used.total()
+    used_by_cluster = Counter(claim.cluster for claim in under_way)
+    total = used_by_cluster.total()
     admitted = []
-    for claim in sorted(waiting, key=_order):
+    for claim in sorted(waiting, key=_queue_order):
         if caps.overall is not None and total >= caps.overall:
             break
-        if caps.per_cluster is not None and used[claim.cluster] >= caps.per_cluster:
+        if caps.per_cluster is not None and used_by_cluster[claim.cluster] >= caps.per_cluster:
             continue
-        used[claim.cluster] += 1
+        used_by_cluster[claim.cluster] += 1
         total += 1
         admitted.append(claim.key)
     return tuple(admitted)
@@ -280,12 +301,11 @@ def begins(stored: ScheduledMachineStatus, decision: Decision) -> Stage | None:
     actions = actions_in(decision.groups)
     if any(isinstance(action, Create) and action.role is Role.MACHINE for action in actions):
         return Stage.PROVISIONING
-    before = stored.shutdown
-    after = decision.status.shutdown
-    began = before is not None and before.started_at is not None
-    if after is not None and after.started_at is not None and not began and after.manner is Manner.GRACEFUL:
-        return Stage.DRAINING
-    return None
+    shutdown = decision.status.shutdown
+    if shutdown is None or shutdown.started_at is None or shutdown.manner is not Manner.GRACEFUL:
+        return None
+    had_started = stored.shutdown is not None and stored.shutdown.started_at is not None
+    return None if had_started else Stage.DRAINING
 
 
 def under_way(status: ScheduledMachineStatus, policy: Policy) -> UnderWay | None:
@@ -294,17 +314,17 @@ def under_way(status: ScheduledMachineStatus, policy: Policy) -> UnderWay | None
     Slots limit how many machines join or drain at once. Return None if the machine needs none.
     """
     shutdown = status.shutdown
-    coming = status.provisioning
+    join = status.provisioning
     if shutdown is not None:
         if shutdown.started_at is None or shutdown.drain_deadline is None or shutdown.drained_at is not None:
             return None
         return UnderWay(Stage.DRAINING, shutdown.drain_deadline)
-    if coming is not None and coming.started_at is not None and status.phase == Phase.PENDING.value:
-        return UnderWay(Stage.PROVISIONING, later(coming.started_at, _usual_join(status, policy)))
+    if join is not None and join.started_at is not None and status.phase == Phase.PENDING.value:
+        return UnderWay(Stage.PROVISIONING, later(join.started_at, _join_slot_duration(status, policy)))
     return None
 
 
-def _usual_join(status: ScheduledMachineStatus, policy: Policy) -> timedelta:
+def _join_slot_duration(status: ScheduledMachineStatus, policy: Policy) -> timedelta:
     """Return for how long a joining host counts against the limit of concurrent joins.
 
     That is twice the time of its last join, within bounds, so that a host that is switched off does not block
@@ -313,10 +333,11 @@ def _usual_join(status: ScheduledMachineStatus, policy: Policy) -> timedelta:
     last = status.last_join
     if last is None or last.started_at is None or last.joined_at is None:
         return policy.usual_join
-    return min(max(2 * (last.joined_at - last.started_at), _AT_LEAST), policy.provisioning_timeout)
+    last_duration = last.joined_at - last.started_at
+    return min(max(2 * last_duration, _SHORTEST_JOIN_SLOT), policy.provisioning_timeout)
 
 
-def _order(claim: Claim) -> tuple[bool, int, bool, float, str]:
+def _queue_order(claim: Claim) -> tuple[bool, int, bool, float, str]:
     """Return the sort key of a machine that waits for a slot: failed ones last, then by priority and age."""
-    age = claim.created_at.timestamp() if claim.created_at is not None else 0.0
-    return claim.failed, -claim.priority, claim.created_at is None, age, claim.key
+    created_at = claim.created_at.timestamp() if claim.created_at is not None else 0.0
+    return claim.failed, -claim.priority, claim.created_at is None, created_at, claim.key

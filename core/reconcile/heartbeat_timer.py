@@ -36,29 +36,40 @@ class HeartbeatTimer:
         outage instead. The heartbeat does not age during an outage, because the agent may be unable to write.
         """
         if isinstance(node, Unknown):
-            if self._unread_since is None:
-                self._unread_since = monotonic
-                self._renewed = False
-            return HeartbeatAge(age=timedelta(seconds=monotonic - self._unread_since), renewed=False)
+            return self._measure_outage(monotonic)
         if self._unread_since is not None:
-            self._since += monotonic - self._unread_since
+            outage_seconds = monotonic - self._unread_since
+            self._since += outage_seconds
             self._first_at = None
             self._unread_since = None
-        seen = value_of(node)
-        arrived = False
-        if seen is None:
-            self._value = None
-            self._since = monotonic
-        elif (value := seen.annotations.get(AGENT_HEARTBEAT, "")) != self._value:
-            self._renewed = self._value is not None
-            self._value = value
-            self._since = monotonic
-            arrived = self._renewed
+        view = value_of(node)
+        is_new = self._record_heartbeat(view, monotonic)
         return HeartbeatAge(
             age=timedelta(seconds=monotonic - self._since),
             renewed=self._renewed,
-            repeated_for=self._repeated_for(seen, arrived=arrived),
+            repeated_for=self._repeated_for(view, arrived=is_new),
         )
+
+    def _measure_outage(self, monotonic: float) -> HeartbeatAge:
+        """Record that the Node cannot be read, and return for how long that has lasted."""
+        if self._unread_since is None:
+            self._unread_since = monotonic
+            self._renewed = False
+        return HeartbeatAge(age=timedelta(seconds=monotonic - self._unread_since), renewed=False)
+
+    def _record_heartbeat(self, node: NodeView | None, monotonic: float) -> bool:
+        """Record the Node's heartbeat. Return whether it replaces one that this process has seen."""
+        if node is None:
+            self._value = None
+            self._since = monotonic
+            return False
+        value = node.annotations.get(AGENT_HEARTBEAT, "")
+        if value == self._value:
+            return False
+        self._renewed = self._value is not None
+        self._value = value
+        self._since = monotonic
+        return self._renewed
 
     def _repeated_for(self, node: NodeView | None, *, arrived: bool) -> timedelta:
         """Return for how long the agent's new heartbeats have failed to mention the same triggers.

@@ -21,14 +21,15 @@ def use_of_host(machine: MachineView, host: str, *, created: bool) -> str:
     `created` says that its CAPI Machine exists or is being created, which status records later. The other
     objects do not count: they leave the host alone, and two interrupted creates would block each other.
     """
-    meta = machine.metadata
+    name = machine.metadata.name
     status = machine.status
     if is_let_go(machine) and not created:
         return ""
-    if has_copy(machine) or (status.reclaim is not None and status.reclaim.state is not None):
-        return messages.host_reclaimed(host, meta.name)
-    lent = created or is_lent(status) or status.return_deadline is not None
-    return messages.host_in_use(host, meta.name) if lent else ""
+    is_reclaimed = has_copy(machine) or (status.reclaim is not None and status.reclaim.state is not None)
+    if is_reclaimed:
+        return messages.host_reclaimed(host, name)
+    has_host = created or is_lent(status) or status.return_deadline is not None
+    return messages.host_in_use(host, name) if has_host else ""
 
 
 def shares_host(one: MachineView, other: MachineView) -> bool:
@@ -43,54 +44,63 @@ def killed_by(machine: MachineView, known: Iterable[MachineView] = ()) -> str:
     the machines that they have read as `known`. If none of those has this host, the machine's status decides,
     and the result is a placeholder instead of a name.
     """
-    others = [it for it in known if shares_host(machine, it) and it.metadata.name != machine.metadata.name]
+    name = machine.metadata.name
+    others = [other for other in known if shares_host(machine, other) and other.metadata.name != name]
     if others:
-        return next((it.metadata.name for it in others if it.intent.kill_switch), "")
+        return next((other.metadata.name for other in others if other.intent.kill_switch), "")
     status = machine.status
-    current = status.observed_generation == machine.metadata.generation
-    by_other = current and status.decided_by == Decider.KILL_SWITCH.value and not machine.intent.kill_switch
-    return "(see HostUnique)" if by_other else ""
+    status_is_current = status.observed_generation == machine.metadata.generation
+    status_says_killed = status_is_current and status.decided_by == Decider.KILL_SWITCH.value
+    return "(see HostUnique)" if status_says_killed and not machine.intent.kill_switch else ""
 
 
 class Sharing(Generic[T]):
     """A two-way index of keys and values, to find keys that share a value, such as machines with one host."""
 
     def __init__(self) -> None:
-        """Start an empty two-way index: the value of each key, such as a machine's host, and the reverse."""
-        self._thing: dict[str, T] = {}
-        self._keys: dict[T, list[str]] = {}
+        self._value_by_key: dict[str, T] = {}
+        self._keys_by_value: dict[T, list[str]] = {}
 
     def get(self, key: str) -> T | None:
         """Return the value of a key; None if it has none."""
-        return self._thing.get(key)
+        return self._value_by_key.get(key)
 
-    def put(self, key: str, thing: T | None) -> tuple[str, ...]:
+    def put(self, key: str, value: T | None) -> tuple[str, ...]:
         """Set the value of a key, such as the host of a machine; None removes it.
 
         Return the keys for which `other` may now name a different key, so that the caller can requeue them.
         `other` depends only on the first two keys of a value, in sorted order.
         """
-        before = self._thing.pop(key, None)
-        if thing is not None:
-            self._thing[key] = thing
-        changed: list[str] = []
-        for of, add in ((before, False), (thing, True)) if before != thing else ():
-            if of is None:
-                continue
-            keys = self._keys.setdefault(of, [])
-            first = keys[:2]
-            if add:
-                insort(keys, key)
-            else:
-                keys.remove(key)
-            changed += keys if keys[:2] != first else ()
-            if not keys:
-                del self._keys[of]
-        return tuple(changed)
+        old_value = self._value_by_key.pop(key, None)
+        if value is not None:
+            self._value_by_key[key] = value
+        if old_value == value:
+            return ()
+        affected: list[str] = []
+        if old_value is not None:
+            affected += self._remove_key(key, old_value)
+        if value is not None:
+            affected += self._add_key(key, value)
+        return tuple(affected)
 
-    def having(self, thing: T | None) -> Sequence[str]:
+    def _remove_key(self, key: str, value: T) -> Sequence[str]:
+        """Remove a key from those of a value. Return the remaining keys if it was one of the first two."""
+        keys = self._keys_by_value[value]
+        was_among_first_two = key in keys[:2]
+        keys.remove(key)
+        if not keys:
+            del self._keys_by_value[value]
+        return keys if was_among_first_two else ()
+
+    def _add_key(self, key: str, value: T) -> Sequence[str]:
+        """Add a key to those of a value. Return all these keys if it is now one of the first two."""
+        keys = self._keys_by_value.setdefault(value, [])
+        insort(keys, key)
+        return keys if key in keys[:2] else ()
+
+    def having(self, value: T | None) -> Sequence[str]:
         """Return the keys with this value, sorted."""
-        return self._keys.get(thing, ()) if thing is not None else ()
+        return self._keys_by_value.get(value, ()) if value is not None else ()
 
     def other(self, key: str) -> str:
         """Return the first other key with the same value; empty if there is none."""
@@ -98,8 +108,9 @@ class Sharing(Generic[T]):
 
     def others(self, key: str) -> Iterator[str]:
         """Yield the other keys with the same value, sorted."""
-        if (thing := self._thing.get(key)) is not None:
-            yield from (other for other in self._keys[thing] if other != key)
+        value = self._value_by_key.get(key)
+        if value is not None:
+            yield from (other for other in self._keys_by_value[value] if other != key)
 
 
 class Hosts:
@@ -119,12 +130,6 @@ class Hosts:
         enqueue: Callable[[Iterable[str]], None],
         installed: Callable[[MachineView], str] = lambda _: "",
     ) -> None:
-        """Track which machines name the same host, so that only one of them uses it at a time.
-
-        `views` has the cached machines by key, and `enqueue` requeues keys. `exists` returns whether a
-        machine's CAPI Machine is in the cache. `installed` returns the host in its infrastructure object, or
-        empty.
-        """
         self._views = views
         self._exists = exists
         self._enqueue = enqueue
@@ -142,16 +147,18 @@ class Hosts:
         host.
         """
         # A host that is in use stays the machine's, even if its address is edited.
-        if not self._use(key):
-            self._index(key)
+        if not self._why_host_is_taken(key):
+            self._index_host(key)
         # After a restart, only the infrastructure object has the address from before such an edit.
         view = self._views.get(key)
-        if view is not None and self._exists(view) and (host := self._installed(view)):
-            self._enqueue(self._sharing.put(key, (view.metadata.namespace, host)))
+        if view is not None and self._exists(view):
+            installed_host = self._installed(view)
+            if installed_host:
+                self._enqueue(self._sharing.put(key, (view.metadata.namespace, installed_host)))
         if key not in self._views:
             self._creating.discard(key)
         self._index_kill_switch(key)
-        self._wake(key)
+        self._requeue_waiting(key)
 
     def other(self, key: str) -> str:
         """Return the key of another machine with the same host; empty if there is none."""
@@ -167,8 +174,8 @@ class Hosts:
         That switch keeps the machine `key` out, too: the owner wants the host back, whichever machine lends
         it.
         """
-        killed = self._killed.having(self._sharing.get(key))
-        return next((self._views.get(other) for other in killed if other != key), None)
+        killed_keys = self._killed.having(self._sharing.get(key))
+        return next((self._views.get(other) for other in killed_keys if other != key), None)
 
     def with_kill_switch(self, view: MachineView) -> MachineView:
         """Return the view with its kill switch on if another machine with the same host has it on.
@@ -186,12 +193,12 @@ class Hosts:
         Several machines may name one host, but only one may join at a time. If the host is taken, this
         machine is requeued when that changes.
         """
-        self._index(key)
+        self._index_host(key)
         for other in self._sharing.others(key):
-            if use := self._use(other):
-                self._waiting.setdefault(other, {})[key] = use
+            if why_taken := self._why_host_is_taken(other):
+                self._waiting.setdefault(other, {})[key] = why_taken
                 self.release(key)
-                return use
+                return why_taken
         self._creating.add(key)
         return ""
 
@@ -201,19 +208,17 @@ class Hosts:
         The host still counts as taken while the machine's CAPI Machine exists.
         """
         self._creating.discard(key)
-        self._wake(key)
+        self._requeue_waiting(key)
 
-    def _index(self, key: str) -> None:
+    def _index_host(self, key: str) -> None:
         """File a machine under the host in its spec, and requeue the machines for which the sharing changes.
 
         A machine that is gone, or is deleted and has lost our finalizer, has no host.
         """
         view = self._views.get(key)
-        host = (
-            (view.metadata.namespace, view.host)
-            if view is not None and view.host and not is_let_go(view)
-            else None
-        )
+        host = None
+        if view is not None and view.host and not is_let_go(view):
+            host = (view.metadata.namespace, view.host)
         self._enqueue(self._sharing.put(key, host))
 
     def _index_kill_switch(self, key: str) -> None:
@@ -223,20 +228,26 @@ class Hosts:
         too.
         """
         view = self._views.get(key)
-        before = self._killed.get(key)
-        host = self._sharing.get(key) if view is not None and view.intent.kill_switch else None
-        if host != before:
-            self._killed.put(key, host)
-            affected = (*self._sharing.having(before), *self._sharing.having(host))
+        old_killed_host = self._killed.get(key)
+        killed_host = self._sharing.get(key) if view is not None and view.intent.kill_switch else None
+        if killed_host != old_killed_host:
+            self._killed.put(key, killed_host)
+            affected = (*self._sharing.having(old_killed_host), *self._sharing.having(killed_host))
             self._enqueue([other for other in affected if other != key])
 
-    def _use(self, key: str) -> str:
+    def _why_host_is_taken(self, key: str) -> str:
         """Return why this machine keeps other machines off its host, as a message; empty if it does not."""
-        if (view := self._views.get(key)) is None or (host := self._sharing.get(key)) is None:
+        view = self._views.get(key)
+        namespace_and_host = self._sharing.get(key)
+        if view is None or namespace_and_host is None:
             return ""
-        return use_of_host(view, host[1], created=key in self._creating or self._exists(view))
+        _, host = namespace_and_host
+        return use_of_host(view, host, created=key in self._creating or self._exists(view))
 
-    def _wake(self, key: str) -> None:
+    def _requeue_waiting(self, key: str) -> None:
         """Requeue the machines that wait for this machine's host, if the reason to wait has changed."""
-        if key in self._waiting and set(self._waiting[key].values()) != {self._use(key)}:
+        if key not in self._waiting:
+            return
+        reasons_given = set(self._waiting[key].values())
+        if reasons_given != {self._why_host_is_taken(key)}:
             self._enqueue(self._waiting.pop(key))

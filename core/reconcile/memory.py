@@ -20,7 +20,7 @@ from fivespot.core.decision.recheck import recheck_at
 from fivespot.core.decision.status.pruned import Pruned
 from fivespot.core.instant import STEERING
 from fivespot.core.reconcile.heartbeat_timer import HeartbeatTimer
-from fivespot.core.reconcile.outcome import Outcome
+from fivespot.core.reconcile.outcome import Outcome, StepFailed
 
 _FIRST_EVICTION_RETRY: Final = 0.5
 _LONGEST_EVICTION_RETRY: Final = 10.0
@@ -100,7 +100,8 @@ class Memory:
             return None
         if self.waiting_since is None:
             self.waiting_since = now
-        return until if (until := self.waiting_since + timeout) > now else None
+        deadline = self.waiting_since + timeout
+        return deadline if deadline > now else None
 
     def head_start_until(self, now: float, *, owner_waits: bool) -> float | None:
         """Return until when `Reconciler.stop_work` leaves the pods to the normal removal; None for no wait.
@@ -115,10 +116,12 @@ class Memory:
             self.pods_stopped_at = None
             return None
         if self.owner_waits_since is None:
+            self.owner_waits_since = now
             # The back-off of a graceful drain must not keep the owner waiting.
-            self.owner_waits_since, self.drain = now, attrs.evolve(self.drain, returning=())
-        self.stops_work = now >= (until := self.owner_waits_since + HEAD_START)
-        return None if self.stops_work else until
+            self.drain = attrs.evolve(self.drain, returning=())
+        head_start_ends = self.owner_waits_since + HEAD_START
+        self.stops_work = now >= head_start_ends
+        return None if self.stops_work else head_start_ends
 
     def recall(
         self, obs: Observation, now: datetime, monotonic: float, recording: Recording = _NO_RECORDING
@@ -129,13 +132,14 @@ class Memory:
         evictions, the age of the heartbeat and of pods, and jumps of the clock. `recording` says whether this
         process keeps `status.record`, the machine's history.
         """
-        capi = value_of(obs.capi_machine)
-        if capi is not None and is_ours(capi.metadata, obs.machine.metadata, None):
-            self.provider_id = capi.provider_id or self.provider_id
+        capi_machine = value_of(obs.capi_machine)
+        if capi_machine is not None and is_ours(capi_machine.metadata, obs.machine.metadata, None):
+            self.provider_id = capi_machine.provider_id or self.provider_id
         if self.spec_check is not None and not is_news(self.spec_check, obs.machine):
             self.spec_check = None
-        set_by = self._clock_set_by(now, monotonic, removing=obs.machine.status.shutdown is not None)
-        pods = self._with_evictions(obs.pods, now - set_by)
+        clock_jump = self._clock_jump(now, monotonic, removing=obs.machine.status.shutdown is not None)
+        self._update_drain_history(obs.pods, now - clock_jump)
+        pods = self._with_our_evictions(obs.pods)
         return attrs.evolve(
             obs,
             pods=pods,
@@ -147,13 +151,13 @@ class Memory:
             returning=self.drain.returning,
             had_volumes=self.drain.volumes,
             had_placed=self.drain.placed,
-            pod_ages=self._ages(obs, now, monotonic) or obs.pod_ages,
+            pod_ages=self._pod_ages(obs, now, monotonic) or obs.pod_ages,
             failure=self.failure,
             status_written_at=self.status_written_at,
-            clock_set_by=set_by,
+            clock_set_by=clock_jump,
             return_deadline=self.return_deadline,
             keeps_record=recording.is_on,
-            unseen=self._unseen(obs, recording),
+            unseen=self._period_without_controller(obs, recording),
             pruned_fields=self.pruned.fields if self.pruned is not None else (),
         )
 
@@ -164,10 +168,10 @@ class Memory:
         """
         self.return_deadline = decision.status.return_deadline
         self.late_at = decision.late_at
-        deleted = [it.uid for it in actions_in(decision.groups) if _is_short_deletion(it)]
-        self.forcing = frozenset(deleted) if deleted else _NO_PODS
+        uids = [action.uid for action in actions_in(decision.groups) if _is_short_deletion(action)]
+        self.forcing = frozenset(uids) if uids else _NO_PODS
 
-    def _unseen(self, obs: Observation, recording: Recording) -> Unseen | None:
+    def _period_without_controller(self, obs: Observation, recording: Recording) -> Unseen | None:
         """Return the period without a controller before this process became leader.
 
         `status.record`, the machine's history, has to account for that gap. Return None once this process has
@@ -175,45 +179,48 @@ class Memory:
         """
         if not recording.is_on or self.status_written_at is not None:
             return None
-        if self.confirmed_at is None and (node := value_of(obs.node)) is not None:
+        node = value_of(obs.node)
+        if self.confirmed_at is None and node is not None:
             self.ready_changed_at = node.ready_changed_at
-        return Unseen(recording.led_until, self.confirmed_at, self.ready_changed_at)
+        return Unseen(
+            since=recording.led_until, until=self.confirmed_at, ready_changed_at=self.ready_changed_at
+        )
 
-    def confirm(self, now: datetime, *, is_right: bool) -> None:
-        """Record the first time at which the stored status `is_right`: it needed no write and no action.
+    def found_status_correct(self, now: datetime) -> None:
+        """Record the first time at which the stored status needed no write and no action.
 
         For a new leader, that time ends the period without a controller in `status.record`.
         """
-        if is_right and self.confirmed_at is None:
+        if self.confirmed_at is None:
             self.confirmed_at = now
 
     def remember(self, outcome: Outcome, now: datetime) -> bool:
-        """Store the outcome of the actions for the next observation. Return whether to requeue at once.
-
-        It keeps the failure with its first time, the evicted pods, and the evictions that a
-        PodDisruptionBudget has blocked. The result is true if pods were evicted, the blocked ones have
-        changed, or a failure has ended.
-        """
-        failed = outcome.failed
-        before = self.failure
+        """Store the outcome of the actions for the next observation. Return whether to requeue at once."""
         blocked = tuple(sorted(outcome.blocked, key=lambda entry: entry.uid))
-        changed = blocked != self.blocked
+        blocked_have_changed = blocked != self.blocked
         self.blocked = blocked
+        self.tries = self.tries + 1 if blocked else 0
         if outcome.evicted:
             self.evicted |= outcome.evicted
             self.forced |= self.forcing & outcome.evicted
-        self.tries = self.tries + 1 if blocked else 0
-        if failed is not None:
-            since = before.since if before is not None and before.step == failed.step else now
-            self.failure = Failure(
-                step=failed.step, kind=failed.kind, reason=failed.reason, message=failed.message, since=since
-            )
+        had_failure = self.failure is not None
+        if outcome.failed is not None:
+            self._remember_failure(outcome.failed, now)
         elif not outcome.outdated:
             self.failure = None
+        failure_has_ended = had_failure and self.failure is None
         # The watch of the pods may begin later than the next step.
-        return changed or bool(outcome.evicted) or (before is not None and self.failure is None)
+        return blocked_have_changed or bool(outcome.evicted) or failure_has_ended
 
-    def must_resend(self, status: ScheduledMachineStatus, now: datetime) -> bool:
+    def _remember_failure(self, failed: StepFailed, now: datetime) -> None:
+        """Store a failure. If the same step failed last time, it keeps the time of its first failure."""
+        previous = self.failure
+        since = previous.since if previous is not None and previous.step == failed.step else now
+        self.failure = Failure(
+            step=failed.step, kind=failed.kind, reason=failed.reason, message=failed.message, since=since
+        )
+
+    def must_retry_pruned_fields(self, status: ScheduledMachineStatus, now: datetime) -> bool:
         """Whether to write an unchanged status again, because the API server has dropped fields of it.
 
         An outdated CRD causes that. Only the response to a write shows whether the server stores all fields
@@ -221,9 +228,10 @@ class Memory:
         """
         if self.status_written_at is None:
             return condition(status.conditions, reasons.STATUS_STORED) is not None
-        return (retry_at := self._status_retry_at()) is not None and retry_at <= now
+        retry_at = self._pruned_fields_retry_at()
+        return retry_at is not None and retry_at <= now
 
-    def _status_retry_at(self) -> datetime | None:
+    def _pruned_fields_retry_at(self) -> datetime | None:
         """Return when to retry a status write of which the API server dropped fields; else None.
 
         An outdated CRD causes that, and only a new write shows whether it was updated. This also records
@@ -236,29 +244,23 @@ class Memory:
         return recheck_at(self.pruned_since, self.status_written_at)
 
     def wake_times(self, decision: Decision, now: datetime, monotonic: float) -> tuple[datetime | float, ...]:
-        """Return when to requeue the machine: a datetime is of the wall clock, a float of the monotonic one.
-
-        The times are the one that the decision asks for, the retry of a status write that lost fields, and
-        the back-off of blocked evictions.
-        """
+        """Return when to requeue: a datetime is of the wall clock, a float of the monotonic one."""
         times: list[datetime | float] = []
-        spot = decision.status.spot_schedule
         if decision.wake_at is not None:
-            # Setting the wall clock must not prolong a removal, or the wait for a steady answer.
-            measured = decision.status.shutdown is not None or (spot and spot.ignored_answer is not None)
-            times.append(
-                monotonic + (decision.wake_at - now).total_seconds() if measured else decision.wake_at
-            )
-        if (retry_at := self._status_retry_at()) is not None and retry_at > now:
+            if _waits_for_a_duration(decision.status):
+                times.append(monotonic + (decision.wake_at - now).total_seconds())
+            else:
+                times.append(decision.wake_at)
+        retry_at = self._pruned_fields_retry_at()
+        if retry_at is not None and retry_at > now:
             times.append(retry_at)
         if self.blocked:
             # No event says when a PodDisruptionBudget would allow an eviction.
-            times.append(
-                monotonic + min(_LONGEST_EVICTION_RETRY, _FIRST_EVICTION_RETRY * 2 ** min(self.tries - 1, 10))
-            )
+            doublings = min(self.tries - 1, 10)
+            times.append(monotonic + min(_LONGEST_EVICTION_RETRY, _FIRST_EVICTION_RETRY * 2**doublings))
         return tuple(times)
 
-    def _clock_set_by(self, now: datetime, monotonic: float, *, removing: bool) -> timedelta:
+    def _clock_jump(self, now: datetime, monotonic: float, *, removing: bool) -> timedelta:
         """Return how far the wall clock has jumped since this process first saw the machine's removal.
 
         The decision corrects the removal's deadlines by it, so that setting the clock does not shorten or
@@ -270,31 +272,34 @@ class Memory:
         # The instant at which the monotonic clock was 0 changes only when the wall clock is set.
         origin = now - timedelta(seconds=monotonic)
         self.clock_origin = self.clock_origin or origin
-        moved = origin - self.clock_origin
-        return moved if abs(moved) >= STEERING else timedelta()
+        jump = origin - self.clock_origin
+        return jump if abs(jump) >= STEERING else timedelta()
 
-    def _with_evictions(self, pods: Known[tuple[PodView, ...]], now: datetime) -> Known[tuple[PodView, ...]]:
+    def _with_our_evictions(self, pods: Known[tuple[PodView, ...]]) -> Known[tuple[PodView, ...]]:
         """Return the pods, and mark those that this process has evicted as being deleted.
 
         The response to an eviction contains no pod for the cache. The watch reports the deletion later, and
-        much later if it has to be restarted.
-
-        This also updates `self.drain`, which detects pods that come back after an eviction, and forgets
-        evicted pods that the cache no longer lists.
+        much later if it has to be restarted. Evicted pods that the cache no longer lists are forgotten.
         """
-        # The pods of a closed Node are watched for as long as it stays closed.
-        past = len(self.drain.owners) - len(pods.value) if isinstance(pods, Present) else 0
-        if isinstance(pods, Absent) or past > _MOST_PAST_PODS:
-            self.drain = DrainHistory()
-        if isinstance(pods, Present):
-            self.drain = self.drain.seen(pods.value, self.evicted, now)
         if not self.evicted or not isinstance(pods, Present):
             return pods
         self.evicted &= {pod.uid for pod in pods.value}
         self.forced &= self.evicted
-        return Present(tuple([self._as_ended(pod) if pod.uid in self.evicted else pod for pod in pods.value]))
+        marked = [self._as_being_deleted(pod) if pod.uid in self.evicted else pod for pod in pods.value]
+        return Present(tuple(marked))
 
-    def _as_ended(self, pod: PodView) -> PodView:
+    def _update_drain_history(self, pods: Known[tuple[PodView, ...]], now: datetime) -> None:
+        """Add the pods to `self.drain`, which detects those that come back after an eviction."""
+        if isinstance(pods, Absent):
+            self.drain = DrainHistory()
+        elif isinstance(pods, Present):
+            # Limit the history: the pods of a closed Node are watched for as long as it stays closed.
+            past_pods = len(self.drain.owners) - len(pods.value)
+            if past_pods > _MOST_PAST_PODS:
+                self.drain = DrainHistory()
+            self.drain = self.drain.seen(pods.value, self.evicted, now)
+
+    def _as_being_deleted(self, pod: PodView) -> PodView:
         """Return the pod as the cache will show it once the watch reports our eviction or deletion.
 
         `self.forced` has the uids of the pods that we have deleted with a short grace period.
@@ -304,7 +309,7 @@ class Memory:
         # Only a first deletion forces a pod.
         return attrs.evolve(pod, deleting=True, forced=pod.forced or not pod.deleting, shortened=True)
 
-    def _ages(self, obs: Observation, now: datetime, monotonic: float) -> Mapping[str, timedelta]:
+    def _pod_ages(self, obs: Observation, now: datetime, monotonic: float) -> Mapping[str, timedelta]:
         """Return for how long this process has seen each pod that a drain has to end, by uid.
 
         It remembers when it first saw each one. Pods of the first list also get the time for which status has
@@ -313,14 +318,22 @@ class Memory:
         """
         if isinstance(obs.pods, Unknown):
             return {}
-        before = self.pods_since or {}
-        pods = {(pod.uid, pod.skips_drain): pod for pod in value_of(obs.pods) or () if has_to_go(pod)}
-        since = {
-            key: before.get(key, monotonic - (0.0 if before else _reported_for(obs, pod, now)))
-            for key, pod in pods.items()
-        }
-        self.pods_since = since or None
-        return {uid: timedelta(seconds=monotonic - at) for (uid, _), at in since.items()}
+        known_since = self.pods_since or {}
+        is_first_list = not known_since
+        first_seen: dict[tuple[str, bool], float] = {}
+        for pod in value_of(obs.pods) or ():
+            if has_to_go(pod):
+                key = (pod.uid, pod.skips_drain)
+                initial_age = _seconds_in_status(obs, pod, now) if is_first_list else 0.0
+                first_seen[key] = known_since.get(key, monotonic - initial_age)
+        self.pods_since = first_seen or None
+        return {uid: timedelta(seconds=monotonic - seen_at) for (uid, _), seen_at in first_seen.items()}
+
+
+def _waits_for_a_duration(status: ScheduledMachineStatus) -> bool:
+    """Whether a removal, or the wait for a steady answer, runs. Setting the clock must not prolong these."""
+    spot = status.spot_schedule
+    return status.shutdown is not None or (spot is not None and spot.ignored_answer is not None)
 
 
 def _is_short_deletion(action: Action) -> TypeGuard[DeletePod | EvictPod]:
@@ -328,14 +341,16 @@ def _is_short_deletion(action: Action) -> TypeGuard[DeletePod | EvictPod]:
     return isinstance(action, DeletePod) or (isinstance(action, EvictPod) and action.grace_seconds == 1)
 
 
-def _reported_for(obs: Observation, pod: PodView, now: datetime) -> float:
+def _seconds_in_status(obs: Observation, pod: PodView, now: datetime) -> float:
     """Return the seconds for which an earlier controller may have seen a pod on a closed Node.
 
     That is the time since both the pod has arrived and status has reported PodsOnClosedNode; else 0. It keeps
     a restart of the controller from resetting the pod's age.
     """
-    found = condition(obs.machine.status.conditions, reasons.NODE_UNDISTURBED)
-    since = found.last_transition_time if found and found.reason == reasons.PODS_ON_CLOSED_NODE else None
-    if since is None or pod.arrived_at is None:
+    undisturbed = condition(obs.machine.status.conditions, reasons.NODE_UNDISTURBED)
+    if undisturbed is None or undisturbed.reason != reasons.PODS_ON_CLOSED_NODE:
         return 0.0
-    return max(0.0, (now - max(since, pod.arrived_at)).total_seconds())
+    reported_at = undisturbed.last_transition_time
+    if reported_at is None or pod.arrived_at is None:
+        return 0.0
+    return max(0.0, (now - max(reported_at, pod.arrived_at)).total_seconds())

@@ -93,16 +93,17 @@ class Outcome:
         `errors` has None for an action that has succeeded. A failure or a failed precondition (`Outdated`)
         stops the later groups only if this group is `required`. Any other exception is raised again.
         """
-        failed = None
+        first_failure = None
         outdated = False
         for error in errors:
             if isinstance(error, StepFailed):
-                failed = failed or error
+                first_failure = first_failure or error
             elif isinstance(error, Outdated):
                 outdated = True
             elif error is not None:
                 raise error
-        stops = group.required and (failed is not None or outdated)
         self.outdated = self.outdated or outdated
-        self.failed = (failed or self.failed) if stops else (self.failed or failed)
-        return not stops
+        if first_failure is not None and (group.required or self.failed is None):
+            self.failed = first_failure
+        has_succeeded = first_failure is None and not outdated
+        return has_succeeded or not group.required

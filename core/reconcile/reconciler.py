@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Mapping
 from datetime import datetime
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import attrs
 
@@ -25,9 +25,17 @@ from fivespot.core.reconcile.outcome import Outcome
 from fivespot.core.reconcile.result import Progress, Result
 from fivespot.core.reconcile.urgency import URGENT_TIMEOUT, only_reports_creation, sync_timeout
 
-_CONFIRMATIONS: Final = len(Part)
-_RECOUNT: Final = 60.0
+_MOST_ROUNDS_OF_LIVE_READS: Final = len(Part)
+_PROVIDER_ERROR_INTERVAL: Final = 60.0
 """Seconds between reconciles while the provider cannot be read, so that the error counter keeps growing."""
+
+
+class _Decided(NamedTuple):
+    """A decision and its instant. If a live read for it has failed, the reconcile must be retried."""
+
+    decision: Decision
+    now: datetime
+    has_failed_read: bool
 
 
 def confirmed(obs: Observation, reads: Mapping[Part, Known[Any]]) -> Observation:
@@ -79,57 +87,91 @@ class Reconciler:
     decide: Callable[[Observation, datetime, Policy], Decision] = decide
 
     async def reconcile(self, key: str, view: MachineView, memory: Memory) -> Result:
-        """Reconcile a machine once: observe, decide, write the status and perform the actions.
+        """Reconcile a machine once: observe, decide, perform the actions, and write the status.
 
-        If the status records an intent that the actions depend on, it is written before them. Otherwise it is
-        only a report, which is written afterwards, and may be postponed or left to the next reconcile. The
-        machine may first have to wait for its watches to sync, or for a slot to join or drain. `memory` keeps
-        state between reconciles, and the result says when to requeue.
+        The machine may first have to wait for its watches to sync, or for a slot to join or drain. `memory`
+        keeps state between reconciles, and the result says when to requeue.
         """
-        pending = self.observer.follow(view, memory)
-        timeout = URGENT_TIMEOUT if self.urgent else sync_timeout(self.fleet_size())
-        if (until := memory.waits_until(timeout, self.clock.monotonic(), pending=pending)) is not None:
+        sync_deadline = self._follow_until_synced(view, memory)
+        if sync_deadline is not None:
             # The first answer enqueues this machine. If none arrives in time, decide without it.
-            return Result(Progress.WAITING, at=(until,))
+            return Result(Progress.WAITING, at=(sync_deadline,))
         decided = await self._decide(view, memory)
         if decided is None:
             # No slot yet; the slot allocator enqueues this machine.
             return Result(Progress.WAITING)
-        decision, now, unread = decided
+        decision = decided.decision
         memory.decided(decision)
-        recount = self._count_answer(view, decision)
+        requeue_for_metrics = self._count_provider_read(view, decision)
         if decision.check_spec:
             self.check_later(key)
         if self.reports_later(key) and only_reports_creation(view.status, decision):
-            return Result(at=memory.wake_times(decision, now, self.clock.monotonic()))
-        resend = not decision.groups and memory.must_resend(view.status, now)
-        changed = resend or decision.status != view.status
-        memory.confirm(now, is_right=not (changed or decision.groups))
-        reports_only = changed and not decision.groups and not self.urgent
-        # Another installation may replace each of our statuses.
-        begun = self.clock.monotonic()
-        if reports_only and (due := self.writer.next_report(view, begun)) > begun:
-            return Result(Progress.WAITING, at=(due,))
-        if changed and decision.intent and not await self.writer.write(view, decision, memory):
-            return Result(Progress.OUTDATED)
+            return Result(at=memory.wake_times(decision, decided.now, self.clock.monotonic()))
+        return await self._act_and_write_status(key, view, decided, memory, requeue_for_metrics)
+
+    def _follow_until_synced(self, view: MachineView, memory: Memory) -> float | None:
+        """Update the machine's watches. Return until when to wait for them to sync; None to decide now."""
+        is_syncing = self.observer.follow(view, memory)
+        timeout = URGENT_TIMEOUT if self.urgent else sync_timeout(self.fleet_size())
+        return memory.waits_until(timeout, self.clock.monotonic(), pending=is_syncing)
+
+    async def _act_and_write_status(
+        self, key: str, view: MachineView, decided: _Decided, memory: Memory, requeue_at: tuple[float, ...]
+    ) -> Result:
+        """Perform the actions of a decision, and write its status before or after them.
+
+        A status that the actions depend on is written first. Any other status only reports: it is written
+        afterwards, or left to the next reconcile. `requeue_at` is added to the times in the result.
+        """
+        decision = decided.decision
+        has_actions = bool(decision.groups)
+        writes_before_actions = decision.intent
+        retries_pruned_fields = not has_actions and memory.must_retry_pruned_fields(view.status, decided.now)
+        needs_write = retries_pruned_fields or decision.status != view.status
+        if not needs_write and not has_actions:
+            memory.found_status_correct(decided.now)
+
+        monotonic = self.clock.monotonic()
+        if needs_write and not has_actions and not self.urgent:
+            # Limit the rate of these writes: another installation may replace each of our statuses.
+            write_at = self.writer.next_report(view, monotonic)
+            if write_at > monotonic:
+                return Result(Progress.WAITING, at=(write_at,))
+        if needs_write and writes_before_actions:
+            is_stored = await self.writer.write(view, decision, memory)
+            if not is_stored:
+                return Result(Progress.OUTDATED)
+
         outcome = await self._perform(view, decision, memory)
-        outcome.outdated = outcome.outdated or unread
-        # No watch reports a write that changes nothing, but its answer may have ended a fault.
-        again = memory.remember(outcome, now) or resend
-        at = recount + memory.wake_times(decision, now, self.clock.monotonic())
-        result = Result(Progress.OUTDATED if outcome.outdated else Progress.DONE, again=again, at=at)
+        outcome.outdated = outcome.outdated or decided.has_failed_read
+        outcome_needs_requeue = memory.remember(outcome, decided.now)
+        result = Result(
+            Progress.OUTDATED if outcome.outdated else Progress.DONE,
+            # No watch reports a write that changes nothing, but its response may have ended a fault.
+            again=outcome_needs_requeue or retries_pruned_fields,
+            at=requeue_at + memory.wake_times(decision, decided.now, self.clock.monotonic()),
+        )
         if outcome.failed is not None:
             result = result.failed(outcome.failed, outcome.failed.retry_after)
-            if begins(view.status, decision) is Stage.PROVISIONING:
-                self.slots.refused(key)
-        elif begins(view.status, decision) is Stage.PROVISIONING and not outcome.outdated:
-            self.created(key)
-        elif self.metrics is not None and (times := reclaim_times(decision, self.clock.now())) is not None:
-            self.metrics.reclaimed(times)
-        # If the next step follows at once, it replaces this report: save the write.
-        if changed and not decision.intent and not result.again and not self.dirty(key):
-            return await self._report(view, decision, memory, result)
+        self._notify_of_outcome(key, view, decision, outcome)
+
+        # If the next reconcile follows at once, its status replaces this one: save the write.
+        if needs_write and not writes_before_actions and not result.again and not self.dirty(key):
+            return await self._write_status_after_actions(view, decision, memory, result)
         return result
+
+    def _notify_of_outcome(self, key: str, view: MachineView, decision: Decision, outcome: Outcome) -> None:
+        """Free the slot of a refused create, announce a successful one, or measure a finished reclaim."""
+        creates_machine = begins(view.status, decision) is Stage.PROVISIONING
+        if outcome.failed is not None:
+            if creates_machine:
+                self.slots.refused(key)
+        elif creates_machine and not outcome.outdated:
+            self.created(key)
+        elif self.metrics is not None:
+            times = reclaim_times(decision, self.clock.now())
+            if times is not None:
+                self.metrics.reclaimed(times)
 
     async def stop_work(self, view: MachineView, memory: Memory) -> Result:
         """Cordon the Node and delete its pods if a reclaim or the kill switch wants the host back.
@@ -143,11 +185,11 @@ class Reconciler:
             obs = await self.observer.confirm(context.obs, [Part.MACHINE])
             context = way.context_of(obs, self.clock.now(), self.policy)
         node = node_to_stop(context)
-        followed = memory.stops_work
-        until = memory.head_start_until(self.clock.monotonic(), owner_waits=node is not None)
-        if until is not None:
-            return Result(Progress.WAITING, at=(until,))
-        if followed or memory.stops_work:
+        was_stopping_work = memory.stops_work
+        head_start_ends = memory.head_start_until(self.clock.monotonic(), owner_waits=node is not None)
+        if head_start_ends is not None:
+            return Result(Progress.WAITING, at=(head_start_ends,))
+        if was_stopping_work or memory.stops_work:
             self.observer.follow(view, memory)
         if node is None:
             return Result()
@@ -156,8 +198,12 @@ class Reconciler:
             memory.evicted |= outcome.evicted
             memory.pods_stopped_at = context.removal_time
         # The pods may be in the cache already, and no event ends the back-off of those that keep coming back.
-        at = (self.clock.monotonic() + HEAD_START,) if context.obs.returning else ()
-        result = Result(Progress.OUTDATED if outcome.outdated else Progress.DONE, again=not followed, at=at)
+        requeue_at = (self.clock.monotonic() + HEAD_START,) if context.obs.returning else ()
+        result = Result(
+            Progress.OUTDATED if outcome.outdated else Progress.DONE,
+            again=not was_stopping_work,
+            at=requeue_at,
+        )
         return result if outcome.failed is None else result.failed(outcome.failed)
 
     async def check_spec(self, view: MachineView, memory: Memory) -> None:
@@ -167,7 +213,8 @@ class Reconciler:
         """
         obs = self._observe(view, memory)
         now = self.clock.now()
-        if (due := next_check(obs, current_check(obs, None), now)) is not None and due <= now:
+        check_at = next_check(obs, current_check(obs, None), now)
+        if check_at is not None and check_at <= now:
             obs = await self.observer.confirm(for_full_check(obs), [Part.SPEC_CHECK])
             memory.spec_check = value_of(obs.spec_check)
 
@@ -179,7 +226,7 @@ class Reconciler:
             self.observer.follow(view, memory)
         return outcome
 
-    def _count_answer(self, view: MachineView, decision: Decision) -> tuple[float, ...]:
+    def _count_provider_read(self, view: MachineView, decision: Decision) -> tuple[float, ...]:
         """Count the read of the provider's answer in the metrics. Return when to requeue and count again.
 
         While the provider cannot be read, the machine is requeued so that the error counter keeps growing.
@@ -189,7 +236,7 @@ class Reconciler:
         if self.metrics is None or spot is None or not needs_provider(decision.status.conditions):
             return ()
         self.metrics.resolved(view, spot)
-        return () if spot.resolved else (self.clock.monotonic() + _RECOUNT,)
+        return () if spot.resolved else (self.clock.monotonic() + _PROVIDER_ERROR_INTERVAL,)
 
     def _observe(self, view: MachineView, memory: Memory) -> Observation:
         """Return the observation for a decision: the caches, and what `memory` has from earlier reconciles.
@@ -197,46 +244,52 @@ class Reconciler:
         If another machine with the same host has its kill switch on, name it, because it keeps this one out,
         too.
         """
-        seen = self.observer.observe(view, memory)
-        obs = memory.recall(seen, self.clock.now(), self.clock.monotonic(), self.recording)
-        other = self.hosts.other_with_kill_switch(view.metadata.key) if obs.same_host else None
-        if other is None:
+        cached = self.observer.observe(view, memory)
+        obs = memory.recall(cached, self.clock.now(), self.clock.monotonic(), self.recording)
+        killed_machine = self.hosts.other_with_kill_switch(view.metadata.key) if obs.same_host else None
+        if killed_machine is None:
             return obs
-        return attrs.evolve(obs, host_killed_by=other.metadata.name, host_killed_at=other.edited_at)
+        return attrs.evolve(
+            obs, host_killed_by=killed_machine.metadata.name, host_killed_at=killed_machine.edited_at
+        )
 
-    async def _report(self, view: MachineView, decision: Decision, memory: Memory, result: Result) -> Result:
+    async def _write_status_after_actions(
+        self, view: MachineView, decision: Decision, memory: Memory, result: Result
+    ) -> Result:
         """Write the status after the actions, and return `result` updated with the outcome of that write.
 
         If the write fails, `result` keeps its requeue times, and its own error if it has one.
         """
         try:
-            stored = await self.writer.write(view, decision, memory)
+            is_stored = await self.writer.write(view, decision, memory)
         except RequestFailed as error:
             return result.failed(result.error or error, result.retry_after or error.retry_after)
-        return result if stored or result.error else attrs.evolve(result, progress=Progress.OUTDATED)
+        if is_stored or result.error:
+            return result
+        return attrs.evolve(result, progress=Progress.OUTDATED)
 
-    async def _decide(self, view: MachineView, memory: Memory) -> tuple[Decision, datetime, bool] | None:
-        """Observe and decide. Return the decision, its instant, and whether a live read has failed.
+    async def _decide(self, view: MachineView, memory: Memory) -> _Decided | None:
+        """Observe and decide. Return None while the machine's request for a slot is not answered.
 
-        After a failed read, the caller must retry. A decision may ask to confirm cached objects by live
-        reads; it is then made again with their results. Return None while the slot allocator has not answered
-        whether the machine may begin to join or drain.
+        A decision may ask for live reads of cached objects. It is then made again with their results.
         """
         obs = self._observe(view, memory)
-        unread = False
-        for _ in range(_CONFIRMATIONS):
+        has_failed_read = False
+        for _ in range(_MOST_ROUNDS_OF_LIVE_READS):
             now = self.clock.now()
             decision = self.decide(obs, now, self.policy)
-            if not decision.confirm:
-                capped = self._capped(view, obs, decision, now)
-                return None if capped is None else (capped, now, unread)
-            obs = await self.observer.confirm(obs, decision.confirm)
+            parts_to_read = decision.confirm
+            if not parts_to_read:
+                capped = self._with_caps_applied(view, obs, decision, now)
+                return None if capped is None else _Decided(capped, now, has_failed_read)
+            obs = await self.observer.confirm(obs, parts_to_read)
             memory.spec_check = value_of(obs.spec_check) or memory.spec_check
-            unread = unread or any(isinstance(getattr(obs, part.value), Unknown) for part in decision.confirm)
+            if any(isinstance(getattr(obs, part.value), Unknown) for part in parts_to_read):
+                has_failed_read = True
         message = f"decisions about {view.metadata.key} ask for live reads without end"
         raise RuntimeError(message)
 
-    def _capped(
+    def _with_caps_applied(
         self, view: MachineView, obs: Observation, decision: Decision, now: datetime
     ) -> Decision | None:
         """Apply the host reservation and the concurrency caps to a decision that begins a join or a drain.
@@ -247,9 +300,9 @@ class Reconciler:
         stage = begins(view.status, decision)
         if stage is not Stage.PROVISIONING:
             self.hosts.release(view.metadata.key)
-        elif taken := self.hosts.claim(view.metadata.key):
+        elif why_host_is_taken := self.hosts.claim(view.metadata.key):
             stage = None
-            decision = self.decide(attrs.evolve(obs, host_taken=taken), now, self.policy)
+            decision = self.decide(attrs.evolve(obs, host_taken=why_host_is_taken), now, self.policy)
         if stage is None:
             self.slots.settled(view.metadata.key, decision.status)
             return decision

@@ -15,11 +15,11 @@ from fivespot.core.reconcile.outcome import StepFailed
 
 TOLERATED: Final = 3
 """This many times in a row, an undone write is repeated at once."""
-_LONGEST: Final = 60.0
-_LONGEST_IF_URGENT: Final = 1.0
-_FORGOTTEN: Final = 5 * _LONGEST
+_LONGEST_DELAY: Final = 60.0
+_LONGEST_URGENT_DELAY: Final = 1.0
+_FORGET_AFTER: Final = 5 * _LONGEST_DELAY
 """Seconds after which a write does not count any more."""
-_CALM: Final = 20.0
+_CALM_AFTER: Final = 20.0
 """Seconds for which a write must not be undone before we stop reporting the conflict."""
 _KINDS: Final = ("taint", "cordon", "annotation", "label")
 """The most important first."""
@@ -41,7 +41,7 @@ class Repeats:
     times: int = 0
     at: float = -math.inf
 
-    def due(self, now: float, longest: float = _LONGEST) -> float:
+    def due(self, now: float, longest: float = _LONGEST_DELAY) -> float:
         """Return when to repeat a write that another program has undone again. Times are monotonic.
 
         The first `TOLERATED` repeats are due at once. Then the delay doubles up to `longest` seconds, so that
@@ -49,7 +49,9 @@ class Repeats:
         """
         if self.times < TOLERATED:
             return now
-        return max(now, self.at + min(2.0 ** min(self.times - TOLERATED, 10), longest))
+        doublings = min(self.times - TOLERATED, 10)
+        delay = min(2.0**doublings, longest)
+        return max(now, self.at + delay)
 
     def wrote(self, now: float, *, undone: bool) -> None:
         """Record a successful write, for the back-off against a program that keeps undoing it.
@@ -57,8 +59,8 @@ class Repeats:
         `undone` says that it repeats our last write, and raises the count. Any other write resets the count,
         and so does a long pause.
         """
-        before = self.times if now - self.at < _FORGOTTEN else 0
-        self.times = before + 1 if undone else 0
+        recent_times = self.times if now - self.at < _FORGET_AFTER else 0
+        self.times = recent_times + 1 if undone else 0
         self.at = now
 
 
@@ -92,13 +94,13 @@ def changes_of(action: NodeWrite, node: NodeView) -> Changes:
     if cordoned is not None:
         changes["cordon", ""] = "true" if cordoned else None
     if taints is not None:
-        old = _values(node.taints)
-        new = _values(taints)
+        old = _taint_values(node.taints)
+        new = _taint_values(taints)
         changes |= {("taint", key): new.get(key) for key in old | new if old.get(key) != new.get(key)}
     return changes
 
 
-def _values(taints: Iterable[FoundTaint]) -> dict[str, str]:
+def _taint_values(taints: Iterable[FoundTaint]) -> dict[str, str]:
     """Return the value of each taint by `key:effect`, which identifies a taint on a Node."""
     return {f"{taint.key}:{taint.effect}": taint.value or "" for taint in taints}
 
@@ -126,18 +128,20 @@ class NodeHistory:
         switch, waits at most a second. A delay also starts or extends the failure that `report` returns for
         the status. Times are monotonic.
         """
-        keys = _purpose(changes)
-        longest = _LONGEST_IF_URGENT if urgent else _LONGEST
+        keys = _most_important_keys(changes)
+        longest_delay = _LONGEST_URGENT_DELAY if urgent else _LONGEST_DELAY
         if not keys or not all(self._is_undone(key, changes) for key in keys):
             return None
-        if (due := min(self._repeats.get((key, urgent), Repeats()).due(now, longest) for key in keys)) <= now:
+        repeats = [self._repeats.get((key, urgent), Repeats()) for key in keys]
+        write_at = min(each.due(now, longest_delay) for each in repeats)
+        if write_at <= now:
             return None
         if self.report(now, urgent=urgent) is None:
-            self._report = StepFailed(action, "Undone", _message(keys), retry_after=due - now)
+            self._report = StepFailed(action, "Undone", _undone_message(keys), retry_after=write_at - now)
             self._report_is_urgent = urgent
-            self._report_until = due
-        self._report_until = max(self._report_until, due + _CALM)
-        return due
+            self._report_until = write_at
+        self._report_until = max(self._report_until, write_at + _CALM_AFTER)
+        return write_at
 
     def wrote(self, changes: Changes, now: float, *, urgent: bool) -> None:
         """Record a successful write to the Node, and count each change that repeats our last one.
@@ -168,17 +172,17 @@ class NodeHistory:
         return (key, changes[key]) in self._written.items()
 
 
-def _purpose(changes: Changes) -> list[Key]:
+def _most_important_keys(changes: Changes) -> list[Key]:
     """Return the keys of the most important kind in a Node patch: taint, cordon, annotation, then label.
 
     Only these keys decide whether the patch is delayed because another program keeps undoing it. So an undone
     label cannot delay the taint that closes a Node.
     """
-    first = min((kind for kind, _ in changes), key=_KINDS.index, default=None)
-    return sorted(key for key in changes if key[0] == first)
+    top_kind = min((kind for kind, _ in changes), key=_KINDS.index, default=None)
+    return sorted((kind, name) for kind, name in changes if kind == top_kind)
 
 
-def _message(undone: Iterable[Key]) -> str:
+def _undone_message(undone: Iterable[Key]) -> str:
     """Return the status message about parts of a Node, as `(kind, name)`, that another program reverts."""
     what = ", ".join(f"the {kind} {name}".strip() for kind, name in undone)
     return (

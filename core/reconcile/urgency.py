@@ -48,21 +48,21 @@ def urgency_of(
         provider: the schedule that the machine refers to.
     """
     status = machine.status
-    intent = machine.intent
-    shown = created or (node is not None and way_of(machine).shows_loan(machine, node))
-    exists = shown or is_lent(status) or status.shutdown is not None
-    asked = exists and (intent.kill_switch or reclaims.is_requested(machine, node))
-    if not released and must_leave_now(status, asked=asked):
+    objects_show_loan = created or (node is not None and way_of(machine).shows_loan(machine, node))
+    has_host = objects_show_loan or is_lent(status) or status.shutdown is not None
+    owner_asks = has_host and (machine.intent.kill_switch or reclaims.is_requested(machine, node))
+    if not released and must_leave_now(status, asked=owner_asks):
         return Urgency.NOW
-    if (
-        status.shutdown is not None
-        or machine.metadata.deleting
-        or (exists and _may_have_to_leave(machine, provider))
-        or (exists and node is not None and node.ready and announces_stop(node))
-    ):
+    if status.shutdown is not None or machine.metadata.deleting:
         return Urgency.REMOVAL
-    unreported = created and not is_lent(status)
-    return Urgency.CHANGE if changed and not unreported else Urgency.ROUTINE
+    if has_host and (_may_have_to_leave(machine, provider) or _host_is_stopping(node)):
+        return Urgency.REMOVAL
+    only_lacks_report = created and not is_lent(status)
+    return Urgency.CHANGE if changed and not only_lacks_report else Urgency.ROUTINE
+
+
+def _host_is_stopping(node: NodeView | None) -> bool:
+    return node is not None and node.ready and announces_stop(node)
 
 
 def _may_have_to_leave(machine: MachineView, provider: ProviderView | None) -> bool:
@@ -87,8 +87,9 @@ def only_reports_creation(stored: ScheduledMachineStatus, decision: Decision) ->
     new = decision.status
     if decision.groups or any(event.severity is EventType.WARNING for event in decision.events):
         return False
-    quiet = new.shutdown is None and new.node_ref is None and new.reclaim == stored.reclaim
-    return quiet and new.phase == Phase.PENDING.value and is_lent(new) and not is_lent(stored)
+    if new.shutdown is not None or new.node_ref is not None or new.reclaim != stored.reclaim:
+        return False
+    return new.phase == Phase.PENDING.value and is_lent(new) and not is_lent(stored)
 
 
 URGENT_TIMEOUT: Final = 3.0

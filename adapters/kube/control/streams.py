@@ -54,13 +54,13 @@ UNLABELLED: Final = f"!{MACHINE_LABEL}"
 def known(read: Callable[[Object], T]) -> Read[Known[T]]:
     """Wrap `read` for a cache: the result is Present, or Unknown if the object cannot be decoded."""
 
-    def kept(item: Object, _before: Known[T] | None) -> Known[T]:
+    def read_or_unknown(item: Object, _before: Known[T] | None) -> Known[T]:
         try:
             return Present(read(item))
         except (InvalidSpec, TypeError, ValueError, AttributeError) as error:
             return _undecodable(item, error)
 
-    return kept
+    return read_or_unknown
 
 
 def machines_stream(allowed: AllowedGroups) -> WatchSpec[Known[MachineView]]:
@@ -90,9 +90,9 @@ def machines_stream(allowed: AllowedGroups) -> WatchSpec[Known[MachineView]]:
 def _undecodable(item: Object, error: Exception) -> Unknown:
     """Log that an object cannot be decoded, and return the Unknown that the cache keeps in its place."""
     meta = item["metadata"]
-    shown = "/".join(filter(None, (meta.get("namespace"), meta["name"])))
+    key = "/".join(filter(None, (meta.get("namespace"), meta["name"])))
     _LOG.error(
-        "%s %s cannot be read and is left alone: %s", item.get("kind"), shown, error, extra={"object": shown}
+        "%s %s cannot be read and is left alone: %s", item.get("kind"), key, error, extra={"object": key}
     )
     return Unknown(reasons.REFERENCES_INVALID, f"{meta['name']} cannot be decoded: {error}")
 
@@ -161,25 +161,25 @@ def dependent_stream(machine: MachineView, role: Role) -> WatchSpec[Known[Depend
     spec = machine.spec
     recorded = status.bootstrap_ref if role is Role.BOOTSTRAP else status.infrastructure_ref
     if recorded is not None and recorded.kind:
-        return _labelled(recorded.api_version, recorded.kind)
+        return _labelled_stream(recorded.api_version, recorded.kind)
     if spec is None:
         return None
     template = spec.bootstrap_spec if role is Role.BOOTSTRAP else spec.infrastructure_spec
-    return _labelled(template.api_version, template.kind) if template.kind else None
+    return _labelled_stream(template.api_version, template.kind) if template.kind else None
 
 
 @functools.lru_cache(maxsize=256)
-def _labelled(api_version: str, kind: str) -> WatchSpec[Known[DependentView]]:
+def _labelled_stream(api_version: str, kind: str) -> WatchSpec[Known[DependentView]]:
     """Return the watch of the bootstrap or infrastructure objects of one kind that have our label."""
     group, _, version = api_version.rpartition("/")
     return WatchSpec(
-        group=group, kind=kind, version=version, label=MACHINE_LABEL, read=_DEPENDENT, tokens=_hosts
+        group=group, kind=kind, version=version, label=MACHINE_LABEL, read=_DEPENDENT, tokens=_host_tokens
     )
 
 
-def _hosts(found: Known[DependentView]) -> Iterable[str]:
+def _host_tokens(dependent: Known[DependentView]) -> Iterable[str]:
     """Return the index keys of an infrastructure object: its host, to find other users of that host."""
-    view = value_of(found)
+    view = value_of(dependent)
     return (view.host,) if view is not None and view.host else ()
 
 
@@ -188,12 +188,15 @@ def plain_stream(machine: MachineView) -> WatchSpec[Known[DependentView]] | None
 
     5-Spot did not create these objects, but one of them may use the machine's host.
     """
-    ours = dependent_stream(machine, Role.INFRASTRUCTURE)
-    return _unlabelled(ours) if ours is not None and (machine.host or ours.kind == K0SMOTRON_KIND) else None
+    labelled = dependent_stream(machine, Role.INFRASTRUCTURE)
+    if labelled is None:
+        return None
+    has_addresses = bool(machine.host) or labelled.kind == K0SMOTRON_KIND
+    return _unlabelled_stream(labelled) if has_addresses else None
 
 
 @functools.lru_cache(maxsize=256)
-def _unlabelled(stream: WatchSpec[Known[DependentView]]) -> WatchSpec[Known[DependentView]]:
+def _unlabelled_stream(stream: WatchSpec[Known[DependentView]]) -> WatchSpec[Known[DependentView]]:
     """Return the same watch for the objects that lack our label. The cache lets machines share it."""
     return attrs.evolve(stream, label=UNLABELLED)
 
@@ -201,8 +204,8 @@ def _unlabelled(stream: WatchSpec[Known[DependentView]]) -> WatchSpec[Known[Depe
 def streams_of(machine: MachineView) -> frozenset[WatchSpec[Any]]:
     """Return every stream of the management cluster that a machine needs."""
     if not way_of(machine).has_objects:
-        return _needed(provider_stream(machine))
-    return _needed(
+        return _shared_set(provider_stream(machine))
+    return _shared_set(
         CLUSTERS,
         CAPI_MACHINES,
         provider_stream(machine),
@@ -213,7 +216,7 @@ def streams_of(machine: MachineView) -> frozenset[WatchSpec[Any]]:
 
 
 @functools.lru_cache(maxsize=256)
-def _needed(*streams: WatchSpec[Any] | None) -> frozenset[WatchSpec[Any]]:
+def _shared_set(*streams: WatchSpec[Any] | None) -> frozenset[WatchSpec[Any]]:
     """Return the set of these streams without None. The cache lets thousands of machines share one set."""
     return frozenset(stream for stream in streams if stream is not None)
 
