@@ -28,7 +28,7 @@ from fivespot.core.decision.plan import Plan, best_effort, required
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.decision.reclaim.hold_copy import copy_hold, has_outdated_copy, restored_hold
 from fivespot.core.decision.reclaim.request import hold_until
-from fivespot.core.decision.status.report import report
+from fivespot.core.decision.status.report import Report, report
 from fivespot.core.decision.want import verdict as verdicts
 from fivespot.core.decision.want.override import Override
 from fivespot.core.decision.ways import Way, way_of
@@ -36,16 +36,18 @@ from fivespot.core.instant import later, require_aware
 from fivespot.core.names import FINALIZER, ORPHAN
 
 _LEFT_BEHIND: Final = (HOST_UNREACHABLE, NODE_LEFT_CLOSED, NODE_LEFT_OPEN, PODS_WAIT_FOR_HOST)
-_PASSING: Final = frozenset({FINALIZER, ORPHAN, "foregroundDeletion"})
+_SHORT_LIVED_FINALIZERS: Final = frozenset({FINALIZER, ORPHAN, "foregroundDeletion"})
 """Our finalizer, and those of the garbage collector."""
-_REPORTS: Final = frozenset(
+_REPORTING_FIELDS: Final = frozenset(
     {"phase", "ready", "in_schedule", "message", "observed_generation", "conditions"}
     | {"next_activation", "next_cleanup", "next_transition", "last_join", "failed_joins", "spec_check"}
     | {"return_deadline", "kept_until", "connection_kept", "record"}
 )
 """Status fields that only report. Their new values need not be stored before the actions."""
-_RELIED_ON: Final = attrgetter(*attrs.fields_dict(ScheduledMachineStatus).keys() - {*_REPORTS, "shutdown"})
-_OF_THE_MACHINE: Final = attrgetter(
+_RELIED_ON_FIELDS: Final = attrgetter(
+    *attrs.fields_dict(ScheduledMachineStatus).keys() - {*_REPORTING_FIELDS, "shutdown"}
+)
+_UNRECOVERABLE_FIELDS: Final = attrgetter(
     "machine_ref", "bootstrap_ref", "infrastructure_ref", "node_ref", "last_node", "provider_id", "reclaim",
 )  # fmt: skip
 """Status fields that cannot be derived again once the Machine and its Node are gone."""
@@ -90,7 +92,7 @@ def node_to_stop(context: ReconcileContext) -> NodeView | None:
     return None if is_let_go(context.machine) else way_of(context.machine).node_to_stop(context)
 
 
-def _let_go(context: ReconcileContext) -> Decision | None:
+def _skip_if_let_go(context: ReconcileContext) -> Decision | None:
     """Decide to do nothing if the machine is being deleted, and our finalizer is already removed."""
     return Decision(status=context.status) if is_let_go(context.machine) else None
 
@@ -101,7 +103,9 @@ def _take_ownership(context: ReconcileContext) -> Decision | None:
     The garbage collector deletes an object whose owner's uid does not exist.
     """
     groups = _ownership_groups(context)
-    return Decision(status=context.status, groups=groups) if groups and context.obs.failure is None else None
+    if not groups or context.obs.failure is not None:
+        return None
+    return Decision(status=context.status, groups=groups)
 
 
 def _restore_hold(context: ReconcileContext) -> Decision | None:
@@ -126,7 +130,7 @@ def _remove_released_copy(context: ReconcileContext) -> Decision | None:
     return Decision(status=context.status, groups=(best_effort(*copy_hold(context)),))
 
 
-_BEFORE_THE_PLAN: Final = (_let_go, _take_ownership, _restore_hold, _remove_released_copy)
+_BEFORE_THE_PLAN: Final = (_skip_if_let_go, _take_ownership, _restore_hold, _remove_released_copy)
 """The first step that returns a decision ends the reconcile. If none does, the plan decides."""
 
 
@@ -144,10 +148,10 @@ def _with_hold_copied(context: ReconcileContext, decision: Decision) -> Decision
 
     Both writes need the same resourceVersion, so one of them would conflict.
     """
-    copy = copy_hold(context)
-    if not copy or _copy_must_wait(context) or decision.status != context.status:
+    copy_actions = copy_hold(context)
+    if not copy_actions or _copy_must_wait(context) or decision.status != context.status:
         return decision
-    return attrs.evolve(decision, groups=(*decision.groups, best_effort(*copy)))
+    return attrs.evolve(decision, groups=(*decision.groups, best_effort(*copy_actions)))
 
 
 def _copy_must_wait(context: ReconcileContext) -> bool:
@@ -155,41 +159,45 @@ def _copy_must_wait(context: ReconcileContext) -> bool:
 
     It waits while the ScheduledMachine is being deleted, and until an urgent removal has freed the host.
     """
-    return context.machine.metadata.deleting or (
-        context.may_keep_host and context.target.manner is Manner.NOW
-    )
+    if context.machine.metadata.deleting:
+        return True
+    return context.may_keep_host and context.target.manner is Manner.NOW
 
 
 def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decision:
     """Turn a plan into a Decision: add the new status, the Events, and the time to requeue."""
     if not plan.write_status:
         # The plan creates objects. The next reconcile sees them, and reports.
-        wake_at = _earliest(context, plan, (verdicts.stale_until(context.verdict, context.now),))
+        wake_at = _next_wake(context, plan, (verdicts.stale_until(context.verdict, context.now),))
         return Decision(status=context.status, intent=False, groups=plan.groups, wake_at=wake_at)
-    found = way.findings_of(context, plan)
-    made = report(context, plan, found)
-    # Save a write if the object is about to be deleted, unless it leaves a host behind that needs a person.
-    # If another finalizer keeps the object, its last status must not say that the host is lent.
-    last = plan.clear and context.machine.metadata.deleting and context.obs.failure is None
-    kept = last and not _PASSING.issuperset(context.machine.metadata.finalizers)
-    needs_person = last and any(event.reason in _LEFT_BEHIND for event in made.events)
-    warns = needs_person or (kept and made.status != context.status)
-    quiet = last and not warns
-    status = context.status if quiet else made.status
+    findings = way.findings_of(context, plan)
+    reported = report(context, plan, findings)
+    is_about_to_vanish = plan.clear and context.machine.metadata.deleting and context.obs.failure is None
+    needs_last_status = is_about_to_vanish and _last_status_matters(context, reported)
+    skips_write = is_about_to_vanish and not needs_last_status
+    status = context.status if skips_write else reported.status
     # If the last reconcile failed, `_take_ownership` has let the plan pass: retry both.
-    retried = _ownership_groups(context) if context.obs.failure is not None else ()
+    ownership_retries = _ownership_groups(context) if context.obs.failure is not None else ()
     return Decision(
         status=status,
-        intent=warns or _store_status_first(context, plan, status, made.events),
-        groups=retried + plan.groups,
-        events=() if quiet else made.events,
-        wake_at=_earliest(context, plan, (*made.wakes, found.check_at)),
-        late_at=made.late_at,
-        check_spec=found.check_at is not None and found.check_at <= context.now,
+        intent=needs_last_status or _must_store_status_first(context, plan, status, reported.events),
+        groups=ownership_retries + plan.groups,
+        events=() if skips_write else reported.events,
+        wake_at=_next_wake(context, plan, (*reported.wakes, findings.check_at)),
+        late_at=reported.late_at,
+        check_spec=findings.check_at is not None and findings.check_at <= context.now,
     )
 
 
-def _store_status_first(
+def _last_status_matters(context: ReconcileContext, reported: Report) -> bool:
+    """Whether to write the status of a ScheduledMachine although it is about to be deleted."""
+    leaves_host_to_a_person = any(event.reason in _LEFT_BEHIND for event in reported.events)
+    # If another finalizer keeps the object, its last status must not say that the host is lent.
+    has_other_finalizer = not _SHORT_LIVED_FINALIZERS.issuperset(context.machine.metadata.finalizers)
+    return leaves_host_to_a_person or (has_other_finalizer and reported.status != context.status)
+
+
+def _must_store_status_first(
     context: ReconcileContext, plan: Plan, status: ScheduledMachineStatus, events: tuple[Event, ...]
 ) -> bool:
     """Whether the new status must be stored before the plan's actions; see `Decision.intent`."""
@@ -198,22 +206,24 @@ def _store_status_first(
     if context.machine.intent.kill_switch:
         # A controller that takes over reads the kill switch again, and emits its Event. A taint that is set
         # again leaves no trace.
-        erased = any(event.reason == CLOSED_TAINT_REMOVED for event in events)
-        return erased or _OF_THE_MACHINE(context.status) != _OF_THE_MACHINE(status)
+        restores_taint = any(event.reason == CLOSED_TAINT_REMOVED for event in events)
+        return restores_taint or _UNRECOVERABLE_FIELDS(context.status) != _UNRECOVERABLE_FIELDS(status)
     # The report of a late removal must not delay it further.
     if any(event.severity is EventType.WARNING and event.reason != LENT_TOO_LONG for event in events):
         return True
-    lasting = any(not isinstance(action, UPKEEP) for action in actions_in(plan.groups))
-    return lasting and status is not context.status and _is_relied_on(context.status, status)
+    does_more_than_upkeep = any(not isinstance(action, UPKEEP) for action in actions_in(plan.groups))
+    return does_more_than_upkeep and status is not context.status and _successor_needs(context.status, status)
 
 
-def _is_relied_on(stored: ScheduledMachineStatus, new: ScheduledMachineStatus) -> bool:
+def _successor_needs(stored: ScheduledMachineStatus, new: ScheduledMachineStatus) -> bool:
     """Whether a controller that takes over after a crash needs the new status to decide correctly."""
-    moved = stored.shutdown != new.shutdown and _removal(stored.shutdown) != _removal(new.shutdown)
-    return moved or _RELIED_ON(stored) != _RELIED_ON(new)
+    # The plain comparison comes first because it is cheaper.
+    if stored.shutdown != new.shutdown and _essentials(stored.shutdown) != _essentials(new.shutdown):
+        return True
+    return _RELIED_ON_FIELDS(stored) != _RELIED_ON_FIELDS(new)
 
 
-def _removal(shutdown: Shutdown | None) -> Shutdown | None:
+def _essentials(shutdown: Shutdown | None) -> Shutdown | None:
     """Return `shutdown` without the fields that only report, for a comparison.
 
     The number of pods becomes 0 or 1: it only matters whether there were pods to stop.
@@ -224,23 +234,27 @@ def _removal(shutdown: Shutdown | None) -> Shutdown | None:
     return attrs.evolve(shutdown, remaining_pods=pods, blocked_by=(), cordoned=False)
 
 
-def _earliest(context: ReconcileContext, plan: Plan, more: tuple[datetime | None, ...]) -> datetime | None:
+def _next_wake(
+    context: ReconcileContext, plan: Plan, other_times: tuple[datetime | None, ...]
+) -> datetime | None:
     """Return the next instant at which time alone could change the decision; None for never.
 
-    The machine is requeued then. The candidates are the plan's requeue times, the caller's times in `more`,
-    and the ends of waits that apply to every plan, such as a hold or an override.
+    The machine is requeued then. Some waits apply to every plan, such as a hold or an override.
     """
-    overdue = verdicts.overdue_at(context.verdict)
-    steady = verdicts.steady_at(context.spot, context.policy.unsteady_window)
-    hold = hold_until(context.machine) if context.status.reclaim is not None else None
-    evictions = [later(entry.evicted_at, context.obs.clock_set_by) for entry in context.obs.returning]
     override = context.facts.override
-    ends = override.until if isinstance(override, Override) else None
     host = context.facts.need.host
-    instants = filter(
-        None, (*plan.wakes, *more, *evictions, overdue, steady, hold, ends, host.kept_until, host.check_at)
+    candidates = (
+        *plan.wakes,
+        *other_times,
+        *[later(pods.evicted_at, context.obs.clock_set_by) for pods in context.obs.returning],
+        verdicts.overdue_at(context.verdict),
+        verdicts.steady_at(context.spot, context.policy.unsteady_window),
+        hold_until(context.machine) if context.status.reclaim is not None else None,
+        override.until if isinstance(override, Override) else None,
+        host.kept_until,
+        host.check_at,
     )
-    return min([at for at in instants if at > context.now], default=None)
+    return min([at for at in candidates if at is not None and at > context.now], default=None)
 
 
 def _ownership_groups(context: ReconcileContext) -> tuple[Group, ...]:

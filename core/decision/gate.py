@@ -28,7 +28,11 @@ class Obstacle(NamedTuple):
 
 def obstacle_to_loan(context: ReconcileContext) -> Obstacle | None:
     """Return why no loan may begin now; None if one may."""
-    return next(filter(None, (rule(context) for rule in _RULES)), None)
+    for rule in _RULES:
+        obstacle = rule(context)
+        if obstacle is not None:
+            return obstacle
+    return None
 
 
 def _paused(context: ReconcileContext) -> Obstacle | None:
@@ -36,8 +40,9 @@ def _paused(context: ReconcileContext) -> Obstacle | None:
 
     An orphaned Node is left alone then, too (`hands_off`).
     """
-    by = context.paused_by
-    return Obstacle(reasons.PAUSED, messages.paused(by), hands_off=True) if by is not None else None
+    if context.paused_by is None:
+        return None
+    return Obstacle(reasons.PAUSED, messages.paused(context.paused_by), hands_off=True)
 
 
 def _invalid(context: ReconcileContext) -> Obstacle | None:
@@ -58,14 +63,15 @@ def _no_access(context: ReconcileContext) -> Obstacle | None:
     Reclaim requests, taints and a plain Node need the child cluster. A host is lent only if it can be taken
     back.
     """
-    machine = context.machine
-    unknown = context.obs.access_lost or context.no_access
-    needed = (
-        not context.is_reset or machine.intent.reclaim_enabled or (machine.spec and machine.spec.node_taints)
-    )
-    if unknown is None or not needed:
+    fault = context.obs.access_lost or context.no_access
+    if fault is None:
         return None
-    return Obstacle(unknown.reason, messages.no_access(unknown.why), messages.RUN_DOCTOR)
+    machine = context.machine
+    is_plain_node = not context.is_reset
+    has_taints = machine.spec is not None and bool(machine.spec.node_taints)
+    if is_plain_node or machine.intent.reclaim_enabled or has_taints:
+        return Obstacle(fault.reason, messages.no_access(fault.why), if_stalled=messages.RUN_DOCTOR)
+    return None
 
 
 def _answer_expired(context: ReconcileContext) -> Obstacle | None:
@@ -79,7 +85,7 @@ def _answer_expired(context: ReconcileContext) -> Obstacle | None:
     if not is_punctual(context.machine.intent.schedule):
         return None
     text = messages.answer_expired(context.spot.held_from, end)
-    return Obstacle(reasons.PROVIDER_STALE, text, messages.RUN_DOCTOR)
+    return Obstacle(reasons.PROVIDER_STALE, text, if_stalled=messages.RUN_DOCTOR)
 
 
 _RULES: Final = (_paused, _invalid, _no_access, _answer_expired)

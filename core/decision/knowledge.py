@@ -65,10 +65,12 @@ def value_of(known: "Known[T] | None") -> T | None:
     return known.value if isinstance(known, Present) else None
 
 
-def all_of(each: "Sequence[Known[T]]") -> "Known[tuple[T, ...]]":
+def all_of(reads: "Sequence[Known[T]]") -> "Known[tuple[T, ...]]":
     """Combine several reads: return the first Unknown if there is one, else all present values as a tuple."""
-    unknown = next((one for one in each if isinstance(one, Unknown)), None)
-    return unknown or Present(tuple(one.value for one in each if isinstance(one, Present)))
+    for read in reads:
+        if isinstance(read, Unknown):
+            return read
+    return Present(tuple(read.value for read in reads if isinstance(read, Present)))
 
 
 def gone(known: object) -> bool:

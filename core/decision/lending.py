@@ -80,10 +80,9 @@ def is_reclaimed(machine: MachineView, node: NodeView) -> bool:
 
 def must_leave_now(status: ScheduledMachineStatus, *, asked: bool) -> bool:
     """Whether a removal skips the drain. `asked`: the kill switch or a new request applies to the host."""
-    stored = status.shutdown
-    return (
-        asked or reclaims.in_progress(status.reclaim) or (stored is not None and stored.manner is Manner.NOW)
-    )
+    if asked or reclaims.in_progress(status.reclaim):
+        return True
+    return status.shutdown is not None and status.shutdown.manner is Manner.NOW
 
 
 def owner_waits(machine: MachineView, node: NodeView | None) -> bool:

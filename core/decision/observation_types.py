@@ -29,7 +29,7 @@ _PARTS: Final[dict[str, tuple[type, ...]]] = {
     "pods": (tuple, list, set, frozenset),
     "agent_config": (AgentConfigView,),
 }
-_OF: Final = attrgetter(*_PARTS)
+_PARTS_OF: Final = attrgetter(*_PARTS)
 
 
 def require_observation(obs: Observation) -> None:
@@ -45,9 +45,10 @@ def require_observation(obs: Observation) -> None:
     if isinstance(obs.cluster, Present) and isinstance(obs.cluster.value, ClusterView):
         require_flag("observation.cluster.paused", obs.cluster.value.paused)
     require("observation.slot", obs.slot, Slot, "a Slot")
-    for part, (name, kinds) in zip(_OF(obs), _PARTS.items(), strict=True):
-        if part.__class__ is Absent or (isinstance(part, Present) and isinstance(part.value, kinds)):
+    for part, (name, kinds) in zip(_PARTS_OF(obs), _PARTS.items(), strict=True):
+        if part.__class__ is Absent:  # the most frequent case, by the fastest test
             continue
-        if not isinstance(part, Absent | Unknown):
+        has_right_value = isinstance(part, Present) and isinstance(part.value, kinds)
+        if not has_right_value and not isinstance(part, Absent | Unknown):
             wanted = f"Present({kinds[0].__name__}(...)), Absent() or Unknown(reason)"
             raise wrong_type(f"observation.{name}", part, wanted)

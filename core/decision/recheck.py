@@ -5,8 +5,8 @@ from typing import Final
 
 from fivespot.core.instant import later
 
-_FIRST: Final = timedelta(seconds=30)
-_LONGEST: Final = timedelta(minutes=10)
+_SHORTEST_WAIT: Final = timedelta(seconds=30)
+_LONGEST_WAIT: Final = timedelta(minutes=10)
 
 
 def recheck_at(since: datetime, checked: datetime) -> datetime:
@@ -14,4 +14,6 @@ def recheck_at(since: datetime, checked: datetime) -> datetime:
 
     The wait doubles each time, because a whole fleet may have the same fault.
     """
-    return later(checked, max(_FIRST, min(checked - since, _LONGEST)))
+    fault_age = checked - since
+    wait = max(_SHORTEST_WAIT, min(fault_age, _LONGEST_WAIT))
+    return later(checked, wait)

@@ -34,10 +34,11 @@ def last_node(context: ReconcileContext, node: NodeView | None) -> LastNode | No
     stored = context.status.last_node
     if node is None:
         return stored
-    seen = (context.machine.intent.cluster_name, node.name, node.uid, node.system_uuid)
+    cluster = context.machine.intent.cluster_name
+    seen = (cluster, node.name, node.uid, node.system_uuid)
     if stored is not None and (stored.cluster, stored.name, stored.uid, stored.system_uuid) == seen:
         return stored
-    return LastNode(cluster=seen[0], name=seen[1], uid=seen[2], system_uuid=seen[3])
+    return LastNode(cluster=cluster, name=node.name, uid=node.uid, system_uuid=node.system_uuid)
 
 
 def reclaim_record(context: ReconcileContext) -> Reclaim | None:
@@ -51,9 +52,8 @@ def reclaim_record(context: ReconcileContext) -> Reclaim | None:
         return record
     if is_released(context.machine, context.now):
         return reclaims.release(record)
-    return follow_host(
-        context.machine, context.facts.need.host, follow_provider(context, record), context.now
-    )
+    with_next_window = follow_provider(context, record)
+    return follow_host(context.machine, context.facts.need.host, with_next_window, context.now)
 
 
 def new_reclaim(context: ReconcileContext, request: Request, node: NodeView) -> Reclaim:

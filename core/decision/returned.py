@@ -29,22 +29,29 @@ def hold_after_reclaim(context: ReconcileContext) -> tuple[Reclaim | None, tuple
         return None, ()
     if reclaims.held(record):
         until = reclaims.hold_until(context.machine)
-        return record if until == record.hold_until else attrs.evolve(record, hold_until=until), ()
+        if until != record.hold_until:
+            record = attrs.evolve(record, hold_until=until)
+        return record, ()
     if not reclaims.in_progress(record):
         return record, ()
     if condition(context.status.conditions, reasons.HOST_RESET) is None:
         record = attrs.evolve(record, running_pods=None)
-    after = context.machine.intent.rejoin_after
-    held = reclaims.hold(record, context.now, timedelta(seconds=after.seconds) if after else None)
-    return held, (Event(reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, _held(context, record)),)
+    rejoin_after = context.machine.intent.rejoin_after
+    duration = timedelta(seconds=rejoin_after.seconds) if rejoin_after else None
+    hold = reclaims.hold(record, context.now, duration)
+    return hold, (Event(reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, _hold_message(context, record)),)
 
 
-def _held(context: ReconcileContext, record: Reclaim) -> str:
+def _hold_message(context: ReconcileContext, record: Reclaim) -> str:
     """Return the message about a hold: its reason, and what ends it or how to release it."""
     meta = context.machine.metadata
     stored = context.status.reclaim
-    release = reclaims.kubectl_release(meta.namespace, meta.name, stored.observed_at if stored else None)
-    return reclaim_held(record.reason, release, ends=ends_of_hold(context.machine, record.reason).by_owner)
+    release_command = reclaims.kubectl_release(
+        meta.namespace, meta.name, stored.observed_at if stored else None
+    )
+    return reclaim_held(
+        record.reason, release_command, ends=ends_of_hold(context.machine, record.reason).by_owner
+    )
 
 
 def why_not_lent(context: ReconcileContext) -> tuple[str, str]:
@@ -55,11 +62,13 @@ def why_not_lent(context: ReconcileContext) -> tuple[str, str]:
     need = context.facts.need
     if context.target.decider is Decider.OWNER:
         return need.reason, context.target.why
-    reason, text = _other_rule(context)
-    return reason, f"{text}; {need.keeping.message}" if need.keeping else text
+    reason, text = _why_kept_out_by_rule(context)
+    if need.keeping:
+        text = f"{text}; {need.keeping.message}"
+    return reason, text
 
 
-def _other_rule(context: ReconcileContext) -> tuple[str, str]:
+def _why_kept_out_by_rule(context: ReconcileContext) -> tuple[str, str]:
     """Return reason and message for a machine that is kept out by another rule than `Decider.OWNER`."""
     intent = context.machine.intent
     record = context.status.reclaim
@@ -67,7 +76,7 @@ def _other_rule(context: ReconcileContext) -> tuple[str, str]:
         text = context.target.why if context.obs.host_killed_by else messages.KILLED
         return reasons.KILL_SWITCH_ACTIVATED, text
     if context.target.decider is Decider.RECLAIM and record is not None:
-        return reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, _held(context, record)
+        return reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE, _hold_message(context, record)
     if not intent.enabled:
         return reasons.SCHEDULE_DISABLED, messages.DISABLED
     if context.target.decider is Decider.NEVER_RESOLVED:

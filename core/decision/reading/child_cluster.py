@@ -45,23 +45,25 @@ def read_node(document: Mapping[str, Any]) -> NodeView:
         ready_changed_at=instant_or_none(condition_in(status, "Ready").get("lastTransitionTime")),
         reachable=ready != "Unknown",
         unschedulable=spec.get("unschedulable") is True,
-        taints=tuple(
-            [
-                FoundTaint(
-                    key=text_of(entry, "key"),
-                    value=text_of(entry, "value") or None,
-                    effect=text_of(entry, "effect"),
-                    time_added=text_of(entry, "timeAdded") or None,
-                )
-                for entry in entries(spec, "taints")
-            ]
-        ),
-        # Save memory: a Node has many more, and there are thousands of Nodes.
-        labels={key: value for key, value in metadata.labels.items() if key in _NODE_KEYS} or NO_TEXTS,
-        annotations={key: value for key, value in metadata.annotations.items() if key in _NODE_KEYS}
-        or NO_TEXTS,
+        taints=tuple([_read_taint(entry) for entry in entries(spec, "taints")]),
+        labels=_only_used_keys(metadata.labels),
+        annotations=_only_used_keys(metadata.annotations),
         volumes_attached=tuple([text_of(entry, "name") for entry in entries(status, "volumesAttached")]),
     )
+
+
+def _read_taint(taint: Mapping[str, Any]) -> FoundTaint:
+    return FoundTaint(
+        key=text_of(taint, "key"),
+        value=text_of(taint, "value") or None,
+        effect=text_of(taint, "effect"),
+        time_added=text_of(taint, "timeAdded") or None,
+    )
+
+
+def _only_used_keys(texts: Mapping[str, str]) -> Mapping[str, str]:
+    """Return the labels or annotations that decisions use. With thousands of Nodes, this saves memory."""
+    return {key: value for key, value in texts.items() if key in _NODE_KEYS} or NO_TEXTS
 
 
 def read_agent_config(document: Mapping[str, Any]) -> AgentConfigView:
@@ -78,20 +80,16 @@ def read_agent_config(document: Mapping[str, Any]) -> AgentConfigView:
 def read_pod(document: Mapping[str, Any]) -> PodView:
     """Read a Pod."""
     metadata = decode_metadata(document.get("metadata"))
-    grace = part(document, "spec").get("terminationGracePeriodSeconds")
-    claims = [
-        # The claim of a generic ephemeral volume is named `<pod>-<volume>`.
-        text_of(part(volume, "persistentVolumeClaim"), "claimName")
-        or (f"{metadata.name}-{text_of(volume, 'name')}" if "ephemeral" in volume else "")
-        for volume in entries(document.get("spec"), "volumes")
-    ]
+    spec = part(document, "spec")
+    status = part(document, "status")
+    phase = status.get("phase")
+    grace = spec.get("terminationGracePeriodSeconds")
+    claims = [_claim_name(volume, metadata.name) for volume in entries(spec, "volumes")]
     owner = next((owner for owner in metadata.owners if owner.controller), None)
     # Cluster API ignores the case and one hyphen (drainLabelFilter in its drain/filters.go).
-    drain = metadata.labels.get(names.DRAIN, "").lower()
+    drain_label = metadata.labels.get(names.DRAIN, "").lower()
     placed = is_placed(part(document, "metadata"))
-    bound_at = instant_or_none(
-        condition_in(part(document, "status"), "PodScheduled").get("lastTransitionTime")
-    )
+    bound_at = instant_or_none(condition_in(status, "PodScheduled").get("lastTransitionTime"))
     deletion_grace = part(document, "metadata").get("deletionGracePeriodSeconds")
     return PodView(
         namespace=metadata.namespace,
@@ -103,15 +101,15 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
         daemon=owner is not None and owner.kind == "DaemonSet",
         forced=deletion_grace in (0, 1),
         shortened=deletion_grace == CUT_GRACE,
-        unreachable_seconds=_unreachable_seconds(part(document, "spec")),
+        unreachable_seconds=_unreachable_seconds(spec),
         kept_by_finalizer=deletion_grace == 0 and bool(metadata.finalizers),
-        skips_drain=drain == "skip",
-        may_complete=drain.replace("-", "", 1) == "waitcompleted",
+        skips_drain=drain_label == "skip",
+        may_complete=drain_label.replace("-", "", 1) == "waitcompleted",
         mirror=names.MIRROR_POD in metadata.annotations,
-        finished=part(document, "status").get("phase") in _FINISHED,
-        running=part(document, "status").get("phase") == "Running",
-        succeeded=part(document, "status").get("phase") == "Succeeded",
-        arrived_at=metadata.created_at if placed else bound_at or metadata.created_at,
+        finished=phase in _FINISHED,
+        running=phase == "Running",
+        succeeded=phase == "Succeeded",
+        arrived_at=metadata.created_at if placed else (bound_at or metadata.created_at),
         deleting=metadata.deleting,
         ends_soon=metadata.deleting and isinstance(deletion_grace, int) and deletion_grace <= _SHORT_GRACE,
         grace_seconds=grace if isinstance(grace, int) else _DEFAULT_GRACE,
@@ -119,15 +117,24 @@ def read_pod(document: Mapping[str, Any]) -> PodView:
     )
 
 
+def _claim_name(volume: Mapping[str, Any], pod_name: str) -> str:
+    """Return the name of a volume's PersistentVolumeClaim; empty if it has none."""
+    name = text_of(part(volume, "persistentVolumeClaim"), "claimName")
+    if not name and "ephemeral" in volume:
+        # The claim of a generic ephemeral volume is named `<pod>-<volume>`.
+        return f"{pod_name}-{text_of(volume, 'name')}"
+    return name
+
+
 def _unreachable_seconds(spec: Mapping[str, Any]) -> int | None:
     """Return for how many seconds a pod tolerates the NoExecute taint `unreachable`; None for ever.
 
     As in Kubernetes' taint eviction, the first matching toleration counts. Without one, the result is 0.
     """
-    for entry in entries(spec, "tolerations"):
-        has_key = text_of(entry, "key") in {"", names.UNREACHABLE}
-        has_value = text_of(entry, "operator") == "Exists" or not text_of(entry, "value")
-        if has_key and has_value and text_of(entry, "effect") in {"", "NoExecute"}:
-            seconds = entry.get("tolerationSeconds")
+    for toleration in entries(spec, "tolerations"):
+        key_matches = text_of(toleration, "key") in {"", names.UNREACHABLE}
+        value_matches = text_of(toleration, "operator") == "Exists" or not text_of(toleration, "value")
+        if key_matches and value_matches and text_of(toleration, "effect") in {"", "NoExecute"}:
+            seconds = toleration.get("tolerationSeconds")
             return seconds if isinstance(seconds, int) else None
     return 0

@@ -41,10 +41,13 @@ def read_capi_machine(document: Mapping[str, Any]) -> CapiMachineView:
         failure=_failure(status),
         unhealthy=_unhealthy(status),
         bootstrapped=bool(text_of(part(spec, "bootstrap"), "dataSecretName")),
-        # In v1beta1, `status.conditions` never has Paused: it is in `status.v1beta2.conditions`.
-        paused_condition="True"
-        in (condition_status(status, "Paused"), condition_status(part(status, "v1beta2"), "Paused")),
+        paused_condition=_reports_paused(status),
     )
+
+
+def _reports_paused(status: Mapping[str, Any]) -> bool:
+    """Whether the condition Paused is True. In v1beta1, it is in `status.v1beta2.conditions`."""
+    return any(condition_status(source, "Paused") == "True" for source in (status, part(status, "v1beta2")))
 
 
 def _reference(raw: Any) -> ObjectReference | None:
@@ -61,26 +64,29 @@ def _reference(raw: Any) -> ObjectReference | None:
     )
 
 
-def _explained(of: Mapping[str, Any], reason: str = "reason", message: str = "message") -> str:
-    """Return `reason: message`, short enough for a condition. A provider may quote a command's output.
-
-    `of` is a condition or a status. `reason` and `message` are the names of its two fields.
-    """
-    said = [text for name in (reason, message) if isinstance(text := of.get(name), str) and text]
-    return one_line(": ".join(said), _MESSAGE_LENGTH) if said else ""
+def _reason_and_message(
+    source: Mapping[str, Any], reason_field: str = "reason", message_field: str = "message"
+) -> str:
+    """Return `reason: message` of a condition or a status, shortened: a provider may quote long output."""
+    values = (source.get(reason_field), source.get(message_field))
+    texts = [value for value in values if isinstance(value, str) and value]
+    return one_line(": ".join(texts), _MESSAGE_LENGTH) if texts else ""
 
 
 def _failure(status: Mapping[str, Any]) -> str:
     """Return the failure in a status. In v1beta2, Cluster API and its providers have moved these fields."""
-    names = ("failureReason", "failureMessage")
-    return _explained(status, *names) or _explained(part(part(status, "deprecated"), "v1beta1"), *names)
+    fields = ("failureReason", "failureMessage")
+    if failure := _reason_and_message(status, *fields):
+        return failure
+    moved_fields = part(part(status, "deprecated"), "v1beta1")
+    return _reason_and_message(moved_fields, *fields)
 
 
 def _warning(status: Mapping[str, Any]) -> str:
     """Return the text of the first False condition whose reason ends in Failed or Error; else empty."""
     for entry in entries(status, "conditions"):
         if entry.get("status") == "False" and text_of(entry, "reason").endswith(("Failed", "Error")):
-            return _explained(entry)
+            return _reason_and_message(entry)
     return ""
 
 
@@ -90,7 +96,9 @@ def _unhealthy(status: Mapping[str, Any]) -> str:
         return ""
     # A health check leaves its request on a Machine that has recovered.
     check = condition_in(status, "HealthCheckSucceeded")
-    return "" if check.get("status") == "True" else _explained(check) or "no reason given"
+    if check.get("status") == "True":
+        return ""
+    return _reason_and_message(check) or "no reason given"
 
 
 def read_dependent(document: Mapping[str, Any]) -> DependentView:
@@ -98,6 +106,7 @@ def read_dependent(document: Mapping[str, Any]) -> DependentView:
     metadata = decode_metadata(document.get("metadata"))
     spec = part(document, "spec")
     status = part(document, "status")
+    waits_for_k0smotron = metadata.deleting and K0SMOTRON_FINALIZER in metadata.finalizers
     return DependentView(
         metadata=metadata,
         api_version=text_of(document, "apiVersion"),
@@ -106,9 +115,7 @@ def read_dependent(document: Mapping[str, Any]) -> DependentView:
         failure=_failure(status),
         warning=_warning(status),
         host=host_in(spec),
-        access=read_access(spec)
-        if metadata.deleting and K0SMOTRON_FINALIZER in metadata.finalizers
-        else None,
+        access=read_access(spec) if waits_for_k0smotron else None,
     )
 
 

@@ -51,29 +51,33 @@ def read_machine(
         InvalidSpec: the metadata or `status.reclaim` is invalid; such an object is left alone.
     """
     metadata = decode_metadata(document.get("metadata"))
-    leaves = metadata.deleting or part(document, "spec").get("killSwitch") is True
-    status = _with_allowed_kinds(read_status(document.get("status"), held=not leaves), kind.allowed)
-    edited = edited_at(part(document, "metadata"))
-    if before is not None and _identity(before.metadata) == _identity(metadata) and metadata.generation:
-        return attrs.evolve(before, metadata=metadata, status=status, edited_at=edited)
-    raw = document.get("spec")
-    problems = () if admitted else problems_of(kind.schema.properties["spec"], raw, "spec")
-    spec = None if problems else decode(raw, ScheduledMachineSpec)
-    origin = made_of(spec) if spec is not None else ""
+    must_leave = metadata.deleting or part(document, "spec").get("killSwitch") is True
+    status = _with_allowed_kinds(read_status(document.get("status"), held=not must_leave), kind.allowed)
+    last_edit = edited_at(part(document, "metadata"))
+    if (
+        before is not None
+        and _spec_version(before.metadata) == _spec_version(metadata)
+        and metadata.generation
+    ):
+        return attrs.evolve(before, metadata=metadata, status=status, edited_at=last_edit)
+    raw_spec = document.get("spec")
+    problems = () if admitted else problems_of(kind.schema.properties["spec"], raw_spec, "spec")
+    spec = None if problems else decode(raw_spec, ScheduledMachineSpec)
+    field_digests = made_of(spec) if spec is not None else ""
     return MachineView(
         metadata=metadata,
-        intent=_intent(spec) if spec is not None else _intent_of_invalid(raw),
+        intent=_intent(spec) if spec is not None else _intent_of_invalid(raw_spec),
         spec=spec,
         status=status,
-        edited_at=edited,
+        edited_at=last_edit,
         problems=problems,
-        made_of=origin,
-        digest=spec_digest(spec, origin) if spec is not None else "",
+        made_of=field_digests,
+        digest=spec_digest(spec, field_digests) if spec is not None else "",
         host=host_of(spec) if spec is not None else "",
     )
 
 
-def _identity(metadata: Metadata) -> tuple[str, int]:
+def _spec_version(metadata: Metadata) -> tuple[str, int]:
     """Return uid and generation. While both stay the same, the spec need not be parsed again."""
     return metadata.uid, metadata.generation
 
@@ -88,8 +92,9 @@ def read_status(raw: Any, *, held: bool = False) -> ScheduledMachineStatus:
         return decode(raw if raw is not None else {}, ScheduledMachineStatus)
     except InvalidSpec as error:
         fields = raw if isinstance(raw, Mapping) else {}
-        valid = {name: value for name, value in fields.items() if _is_status({name: value})}
-        if held and fields.get("reclaim") is not None and "reclaim" not in valid:
+        valid = {name: value for name, value in fields.items() if _is_valid_status({name: value})}
+        reclaim_is_invalid = fields.get("reclaim") is not None and "reclaim" not in valid
+        if held and reclaim_is_invalid:
             raise error.below("status") from error
         return decode(valid, ScheduledMachineStatus)
 
@@ -101,18 +106,18 @@ def _with_allowed_kinds(
 
     Otherwise the controller would read these objects.
     """
-    of_bootstrap = status.bootstrap_ref
-    of_host = status.infrastructure_ref
+    bootstrap = status.bootstrap_ref
+    infrastructure = status.infrastructure_ref
     if allowed is None:
         return status
-    if of_bootstrap is not None and group_of(of_bootstrap.api_version) not in allowed.bootstrap:
+    if bootstrap is not None and group_of(bootstrap.api_version) not in allowed.bootstrap:
         status = attrs.evolve(status, bootstrap_ref=None)
-    if of_host is not None and group_of(of_host.api_version) not in allowed.infrastructure:
+    if infrastructure is not None and group_of(infrastructure.api_version) not in allowed.infrastructure:
         status = attrs.evolve(status, infrastructure_ref=None)
     return status
 
 
-def _is_status(raw: Mapping[str, Any]) -> bool:
+def _is_valid_status(raw: Mapping[str, Any]) -> bool:
     """Whether `raw` can be decoded as a status. The caller tries each field alone, to drop invalid ones."""
     return decode_or(raw, ScheduledMachineStatus, None) is not None
 
@@ -170,11 +175,12 @@ def _intent_of_invalid(raw: Any) -> Intent:
 
 def _reference_of_invalid(raw: Any) -> ScheduleReference | None:
     """Return `spec.schedule` of an invalid spec if that field is valid by itself; else None."""
-    if (reference := decode_or(raw, ScheduleReference, None)) is None:
+    reference = decode_or(raw, ScheduleReference, None)
+    if reference is None:
         return None
     # This is the third check of the group, after schema and CEL.
-    bounds = SCHEDULED_MACHINE.schema.properties["spec"].properties["schedule"]
-    return None if problems_of(bounds, raw) else reference
+    schema = SCHEDULED_MACHINE.schema.properties["spec"].properties["schedule"]
+    return None if problems_of(schema, raw) else reference
 
 
 def read_provider(document: Mapping[str, Any]) -> ProviderView:

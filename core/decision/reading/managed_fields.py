@@ -26,7 +26,7 @@ def edits(metadata: Mapping[str, Any]) -> list[Mapping[str, Any]]:
 
 def edited_at(metadata: Mapping[str, Any]) -> datetime | None:
     """Return when a user last wrote a ScheduledMachine; None if unknown."""
-    return _latest(edits(metadata))
+    return _latest_time(edits(metadata))
 
 
 def has_request(metadata: Mapping[str, Any]) -> bool:
@@ -41,7 +41,7 @@ def requested_at(metadata: Mapping[str, Any]) -> datetime | None:
     """
     if not has_request(metadata):
         return None
-    return _latest([entry for entry in entries(metadata, "managedFields") if _manages_request(entry)])
+    return _latest_time([entry for entry in entries(metadata, "managedFields") if _manages_request(entry)])
 
 
 def is_placed(metadata: Mapping[str, Any]) -> bool:
@@ -56,6 +56,7 @@ def _manages_request(entry: Mapping[str, Any]) -> bool:
     return any(key in annotations for key in _REQUEST)
 
 
-def _latest(found: list[Mapping[str, Any]]) -> datetime | None:
+def _latest_time(managed_fields: list[Mapping[str, Any]]) -> datetime | None:
     """Return the latest time of these entries of `managedFields`; None if none has a valid one."""
-    return max(filter(None, [instant_or_none(entry.get("time")) for entry in found]), default=None)
+    times = [instant_or_none(entry.get("time")) for entry in managed_fields]
+    return max(filter(None, times), default=None)

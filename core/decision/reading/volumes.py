@@ -13,13 +13,14 @@ from fivespot.core.decision.reading.fields import part
 
 def attached_to(node: NodeView, attachments: Iterable[Mapping[str, Any]]) -> list[str]:
     """Return the names of the PersistentVolumes that these VolumeAttachments have attached to a Node."""
-    specs = [part(item, "spec") for item in attachments if part(item, "status").get("attached") is True]
-    names = [
-        part(spec, "source").get("persistentVolumeName")
-        for spec in specs
-        if spec.get("nodeName") == node.name
-    ]
-    return [str(name) for name in names if name]
+    names = []
+    for attachment in attachments:
+        spec = part(attachment, "spec")
+        is_attached = part(attachment, "status").get("attached") is True
+        name = part(spec, "source").get("persistentVolumeName")
+        if is_attached and spec.get("nodeName") == node.name and name:
+            names.append(str(name))
+    return names
 
 
 def blocking_volumes(
@@ -30,14 +31,14 @@ def blocking_volumes(
     `pods` are the pods that stay on the Node; their volumes do not count. `attached` maps the name of each
     attached PersistentVolume to its object, or to None if that is deleted.
     """
-    kept = {f"{pod.namespace}/{claim}" for pod in pods for claim in pod.claims}
-    left = set[str]()
-    listed = set(node.volumes_attached)
+    claims_that_stay = {f"{pod.namespace}/{claim}" for pod in pods for claim in pod.claims}
+    to_detach = set[str]()
+    only_in_node_status = set(node.volumes_attached)
     for name, volume in attached.items():
         csi = part(part(volume, "spec"), "csi")
         claim = part(part(volume, "spec"), "claimRef")
         # The Node lists the same volume under its CSI name.
-        listed.discard(f"kubernetes.io/csi/{csi.get('driver')}^{csi.get('volumeHandle')}")
-        if f"{claim.get('namespace')}/{claim.get('name')}" not in kept:
-            left.add(name)
-    return tuple(sorted(left | listed))
+        only_in_node_status.discard(f"kubernetes.io/csi/{csi.get('driver')}^{csi.get('volumeHandle')}")
+        if f"{claim.get('namespace')}/{claim.get('name')}" not in claims_that_stay:
+            to_detach.add(name)
+    return tuple(sorted(to_detach | only_in_node_status))

@@ -57,42 +57,57 @@ def conditions_of(sources: Sources, phase: str | None) -> tuple[tuple[Condition,
     """Return the new conditions and their Events. Conditions that others set stay, if there is room."""
     context = sources.context
     stored = context.status.conditions
-    news = False
-    found = {entry.type: entry for entry in stored}
-    events = []
+    by_type = {entry.type: entry for entry in stored}
+    has_changed = False
+    warnings = []
     for of_type, state_of, is_removed, warns in _TABLE:
         state = state_of(sources)
-        before = found.get(of_type)
+        old = by_type.get(of_type)
         if state is None:
-            if before is not None and is_removed(sources):
-                del found[of_type]
-                news = True
-        elif _store(context, found, of_type, state):
-            news = True
-            problem = warns and (state.status == "False" or state.reason in _ALWAYS_WARN)
-            if problem and (before is None or before.message != found[of_type].message):
-                events.append(Event(state.reason, state.message))
-    if not _store(context, found, reasons.AS_WANTED, as_wanted(phase, found)) and not news:
+            if old is not None and is_removed(sources):
+                del by_type[of_type]
+                has_changed = True
+        elif _set_condition(context, by_type, of_type, state):
+            has_changed = True
+            has_new_message = old is None or old.message != by_type[of_type].message
+            if warns and _is_problem(state) and has_new_message:
+                warnings.append(Event(state.reason, state.message))
+    has_changed |= _set_condition(context, by_type, reasons.AS_WANTED, as_wanted(phase, by_type))
+    if not has_changed:
         return stored, ()
-    # The server refuses a status with too many conditions, and without a stored status no removal begins.
-    others = [name for name in found if name not in reasons.CONDITION_TYPES]
-    for name in others[: max(0, len(found) - MOST_CONDITIONS)]:
-        del found[name]
-    return tuple(found.values()), (*_provider_events(context), *_override_events(context), *events)
+    _drop_excess_of_others(by_type)
+    return tuple(by_type.values()), (*_provider_events(context), *_override_events(context), *warnings)
 
 
-def _store(context: ReconcileContext, found: dict[str, Condition], of_type: str, new: ConditionState) -> bool:
-    """Put a condition into `found`, and return whether it has changed.
+def _is_problem(state: ConditionState) -> bool:
+    return state.status == "False" or state.reason in _ALWAYS_WARN
+
+
+def _drop_excess_of_others(by_type: dict[str, Condition]) -> None:
+    """Remove conditions that other programs have set, until the rest fits into a status.
+
+    The server refuses a status with too many conditions, and without a stored status no removal begins.
+    """
+    excess = max(0, len(by_type) - MOST_CONDITIONS)
+    foreign_types = [of_type for of_type in by_type if of_type not in reasons.CONDITION_TYPES]
+    for of_type in foreign_types[:excess]:
+        del by_type[of_type]
+
+
+def _set_condition(
+    context: ReconcileContext, by_type: dict[str, Condition], of_type: str, new: ConditionState
+) -> bool:
+    """Put a condition into `by_type`, and return whether it has changed.
 
     Its `lastTransitionTime` changes only when its status does.
     """
-    old = found.get(of_type)
+    old = by_type.get(of_type)
     generation = context.machine.metadata.generation
     if old and (old.status, old.reason, old.message) == new and old.observed_generation == generation:
         return False
     # metav1.Time has no microseconds, and the difference would cause another write.
     now = context.now.replace(microsecond=0)
-    found[of_type] = Condition(
+    by_type[of_type] = Condition(
         type=of_type,
         status=new.status,
         reason=new.reason,
@@ -107,9 +122,9 @@ def _provider_events(context: ReconcileContext) -> tuple[Event, ...]:
     """Return an Event for a provider that has become unsteady or unreadable."""
     stored = context.status.spot_schedule
     spot = context.spot
-    unsteady = spot.ignored_answer is not None and (stored is None or stored.ignored_answer is None)
-    lost = stored is not None and stored.resolved and not spot.resolved
-    if spot.reason is None or not (unsteady or lost) or not context.may_join:
+    became_unsteady = spot.ignored_answer is not None and (stored is None or stored.ignored_answer is None)
+    became_unreadable = stored is not None and stored.resolved and not spot.resolved
+    if spot.reason is None or not (became_unsteady or became_unreadable) or not context.may_join:
         return ()
     return (Event(spot.reason, spot.message or ""),)
 
@@ -153,7 +168,8 @@ def _resolved(sources: Sources) -> ConditionState | None:
     """
     context = sources.context
     spot = sources.context.spot
-    if spot.reason is None or (context.verdict.active is None and spot is context.status.spot_schedule):
+    is_briefly_stale = context.verdict.active is None and spot is context.status.spot_schedule
+    if spot.reason is None or is_briefly_stale:
         return None
     overdue = overdue_at(context.verdict)
     if overdue is not None and context.now >= overdue:
@@ -194,15 +210,15 @@ def _child_reachable(sources: Sources) -> ConditionState | None:
         return ConditionState("Unknown", lost.reason, lost.why)
     if sources.plan.clear:
         # Report missing access before the next window.
-        unknown = context.no_access if context.may_join and sources.findings.has_cluster else None
-        return ConditionState("Unknown", unknown.reason, unknown.why) if unknown else None
+        fault = context.no_access if context.may_join and sources.findings.has_cluster else None
+        return ConditionState("Unknown", fault.reason, fault.why) if fault else None
     for part in (context.node, context.obs.pods):
         if isinstance(part, Unknown) and part.reason in CHILD_OUT_OF_REACH:
             return ConditionState("Unknown", part.reason, part.why)
     # Nodes were read, even if ours is not among them: the child cluster is reachable again.
     if isinstance(context.node, Absent):
-        doubted = condition(context.status.conditions, reasons.CHILD_CLUSTER_REACHABLE)
-        return _CHILD_REACHABLE if doubted else None
+        stored = condition(context.status.conditions, reasons.CHILD_CLUSTER_REACHABLE)
+        return _CHILD_REACHABLE if stored else None
     return _CHILD_REACHABLE if isinstance(context.node, Present) else None
 
 
@@ -219,6 +235,15 @@ def _reclaim_honoured(sources: Sources) -> ConditionState | None:
         return None
     text = messages.request_ignored(request.requested_at, request.reason)
     return ConditionState("False", reasons.RECLAIM_NOT_ENABLED, text)
+
+
+def _node_tainted(sources: Sources) -> ConditionState | None:
+    plan = sources.plan
+    return None if plan.clear or plan.taints is None else plan.taints.condition
+
+
+def _agent_projected(sources: Sources) -> ConditionState | None:
+    return None if sources.plan.clear else agent_condition(sources.context)
 
 
 def _host_unique(sources: Sources) -> ConditionState | None:
@@ -280,24 +305,28 @@ _ALWAYS_WARN: Final = frozenset(
 _TABLE: Final = (
     _Row(reasons.READY, attrgetter("ready")),
     _Row(reasons.SCHEDULED, _scheduled),
-    _Row(reasons.SPOT_SCHEDULE_RESOLVED, _resolved, lambda _: False),
-    _Row(reasons.MACHINE_READY, _machine_ready, lambda _: False),
+    _Row(reasons.SPOT_SCHEDULE_RESOLVED, _resolved, is_removed=lambda _: False),
+    _Row(reasons.MACHINE_READY, _machine_ready, is_removed=lambda _: False),
     _Row(reasons.REFERENCES_VALID, _references_valid),
     _Row(
         reasons.NODE_TAINTED,
-        lambda it: None if it.plan.clear or it.plan.taints is None else it.plan.taints.condition,
-        lambda it: it.plan.clear or it.plan.taints is not None,
+        _node_tainted,
+        is_removed=lambda sources: sources.plan.clear or sources.plan.taints is not None,
     ),
     _Row(
         reasons.AGENT_PROJECTED,
-        lambda it: None if it.plan.clear else agent_condition(it.context),
-        _node_is_read,
+        _agent_projected,
+        is_removed=_node_is_read,
     ),
-    _Row(reasons.CHILD_CLUSTER_REACHABLE, _child_reachable, attrgetter("plan.clear")),
-    _Row(reasons.RECLAIM_HONOURED, _reclaim_honoured, _node_is_read, warns=True),
+    _Row(reasons.CHILD_CLUSTER_REACHABLE, _child_reachable, is_removed=attrgetter("plan.clear")),
+    _Row(reasons.RECLAIM_HONOURED, _reclaim_honoured, is_removed=_node_is_read, warns=True),
     _Row(reasons.HOST_UNIQUE, _host_unique),
     # Only the answer to a write shows whether the server stores all fields again.
-    _Row(reasons.STATUS_STORED, _status_stored, lambda it: it.context.obs.status_written_at is not None),
+    _Row(
+        reasons.STATUS_STORED,
+        _status_stored,
+        is_removed=lambda sources: sources.context.obs.status_written_at is not None,
+    ),
     _Row(reasons.OVERRIDE_VALID, _override_valid, warns=True),
     _Row(
         reasons.SPEC_ACCEPTED,
@@ -306,14 +335,19 @@ _TABLE: Final = (
     ),
     _Row(reasons.HOST_RESET, attrgetter("findings.host_reset"), warns=True),
     _Row(reasons.NODE_REMOVED, attrgetter("plan.node_removed"), warns=True),
-    _Row(reasons.NODE_UNDISTURBED, attrgetter("plan.disturbed"), _pods_are_read, warns=True),
+    _Row(reasons.NODE_UNDISTURBED, attrgetter("plan.disturbed"), is_removed=_pods_are_read, warns=True),
     _Row(reasons.RETURNED_ON_TIME, attrgetter("late"), warns=True),
     _Row(reasons.AGENT_READY, attrgetter("agent.condition"), warns=True),
     _Row(
         reasons.OWNER_FIRST,
         attrgetter("agent.owner_first"),
-        lambda it: it.agent.condition is None or _node_is_read(it),
+        is_removed=lambda sources: sources.agent.condition is None or _node_is_read(sources),
     ),
-    _Row(reasons.MEMORY_AVAILABLE, lambda it: memory_condition(it.context), _node_is_read, warns=True),
-    _Row(reasons.PROGRESSING, lambda it: progress_condition(it.context, it.plan), warns=True),
+    _Row(
+        reasons.MEMORY_AVAILABLE,
+        lambda sources: memory_condition(sources.context),
+        is_removed=_node_is_read,
+        warns=True,
+    ),
+    _Row(reasons.PROGRESSING, lambda sources: progress_condition(sources.context, sources.plan), warns=True),
 )

@@ -28,11 +28,19 @@ def unwanted_since(context: ReconcileContext) -> datetime | None:
     if scheduled is None or scheduled.status != "True":
         return None
     override = context.facts.override
-    off = isinstance(override, Override) and not override.active and override.applies(context.now)
-    edited = machine.edited_at if off or not machine.intent.enabled else None
+    is_overridden_off = (
+        isinstance(override, Override) and not override.active and override.applies(context.now)
+    )
+    switched_off_at = machine.edited_at if is_overridden_off or not machine.intent.enabled else None
     cluster = value_of(context.obs.cluster)
-    cluster_deleted = cluster.deleting_since if cluster is not None else None
-    return _first(context, machine.metadata.deleting_since, cluster_deleted, edited, _closed_at(context))
+    cluster_deleted_at = cluster.deleting_since if cluster is not None else None
+    return _earliest_within_loan(
+        context,
+        machine.metadata.deleting_since,
+        cluster_deleted_at,
+        switched_off_at,
+        _schedule_and_override_ended_at(context),
+    )
 
 
 def urgent_since(context: ReconcileContext) -> datetime | None:
@@ -47,17 +55,19 @@ def urgent_since(context: ReconcileContext) -> datetime | None:
     node = context.joined
     if status.shutdown is not None and status.shutdown.manner is Manner.NOW:
         return None
-    edited = machine.metadata.generation != status.observed_generation
-    own = machine.edited_at if edited and machine.intent.kill_switch else None
-    asked = context.facts.requested is not None
-    return _first(
-        context,
-        context.obs.host_killed_at if context.obs.host_killed_by else own,
-        reclaims.received_at(machine, node, context.now) if asked and node else None,
-    )
+    has_unseen_edit = machine.metadata.generation != status.observed_generation
+    killed_at = None
+    if context.obs.host_killed_by:
+        killed_at = context.obs.host_killed_at
+    elif has_unseen_edit and machine.intent.kill_switch:
+        killed_at = machine.edited_at
+    requested_at = None
+    if context.facts.requested is not None and node is not None:
+        requested_at = reclaims.received_at(machine, node, context.now)
+    return _earliest_within_loan(context, killed_at, requested_at)
 
 
-def _first(context: ReconcileContext, *times: datetime | None) -> datetime | None:
+def _earliest_within_loan(context: ReconcileContext, *times: datetime | None) -> datetime | None:
     """Return the earliest of `times` that lies within the loan that status records; None if none does.
 
     The result is on the clock of `context.removal_time`.
@@ -69,12 +79,12 @@ def _first(context: ReconcileContext, *times: datetime | None) -> datetime | Non
     if not context.is_recorded or scheduled is None:
         return None
     starts = (context.machine.metadata.created_at, status.last_scheduled_time, scheduled.last_transition_time)
-    start = max(filter(None, starts), default=context.now).replace(microsecond=0)
-    first = min([at for at in times if at is not None and start <= at <= context.now], default=None)
-    return first - context.obs.clock_set_by if first is not None else None
+    loan_start = max(filter(None, starts), default=context.now).replace(microsecond=0)
+    earliest = min([at for at in times if at is not None and loan_start <= at <= context.now], default=None)
+    return earliest - context.obs.clock_set_by if earliest is not None else None
 
 
-def _closed_at(context: ReconcileContext) -> datetime | None:
+def _schedule_and_override_ended_at(context: ReconcileContext) -> datetime | None:
     """Return since when neither the provider nor an override wants the machine.
 
     Return None if one of them still does, or if the time is unknown. After an outage, the deadline for the
@@ -87,14 +97,16 @@ def _closed_at(context: ReconcileContext) -> datetime | None:
     ends = [_provider_closed_at(context)] if status.spot_schedule.active is not False else []
     if isinstance(override, Override) and override.active:
         # An end that status does not have may have been written after that instant.
-        known = override.until is not None and override.until == status.next_transition
+        status_has_end = override.until is not None and override.until == status.next_transition
         ends.append(override.until)
-        if decided_by_override(status) and not known:
+        if decided_by_override(status) and not status_has_end:
             ends.append(context.machine.edited_at)
     elif decided_by_override(status):
         # The removal of an annotation leaves no time.
         return None
-    return None if None in ends else max(filter(None, ends), default=None)
+    if None in ends:
+        return None
+    return max(filter(None, ends), default=None)
 
 
 def _provider_closed_at(context: ReconcileContext) -> datetime | None:
@@ -106,19 +118,23 @@ def _provider_closed_at(context: ReconcileContext) -> datetime | None:
     verdict = context.verdict
     stored = context.status.spot_schedule
     reference = context.machine.intent.schedule
-    announced = context.status.next_cleanup
+    announced_end = context.status.next_cleanup
     if verdict.active is not False or stored is None or reference is None:
         return None
-    changed = verdict.last_transition or announced
-    if changed is None or stored.held_from != reference.label:
+    closed_at = verdict.last_transition or announced_end
+    if closed_at is None or stored.held_from != reference.label:
         return None
-    began = (stored.last_transition_time or changed).replace(microsecond=0)
-    if changed < began:
+    opened_at = (stored.last_transition_time or closed_at).replace(microsecond=0)
+    if closed_at < opened_at:
         return None
-    ours = is_punctual(reference)
-    if stored.generation != verdict.generation:
+    is_our_provider = is_punctual(reference)
+    provider_was_edited = stored.generation != verdict.generation
+    if provider_was_edited:
         # Our providers publish the time of their write. Others may compute an earlier one from the new spec.
-        return verdict.last_transition if ours or (announced is not None and changed >= announced) else None
+        is_not_early = announced_end is not None and closed_at >= announced_end
+        return verdict.last_transition if is_our_provider or is_not_early else None
     # That write is late after their own outage. But the edit of a member may have moved a composite's end.
-    exact = ours and reference.kind != COMPOSITE.name
-    return min(changed, announced) if exact and announced is not None and announced >= began else changed
+    ends_as_announced = is_our_provider and reference.kind != COMPOSITE.name
+    if ends_as_announced and announced_end is not None and announced_end >= opened_at:
+        return min(closed_at, announced_end)
+    return closed_at

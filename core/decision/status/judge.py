@@ -60,9 +60,11 @@ def judge(status: ScheduledMachineStatus, now: datetime) -> list[MachineTrouble]
 
     This works even if no controller has updated the status for a while.
     """
-    found = _of_conditions(status.conditions)
-    told = {each.reason for each in found}
-    return found + [each for each in _of_fields(status, now) if each.reason not in told]
+    troubles = _troubles_in_conditions(status.conditions)
+    reported_reasons = {each.reason for each in troubles}
+    return troubles + [
+        each for each in _troubles_in_fields(status, now) if each.reason not in reported_reasons
+    ]
 
 
 def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> ConditionState:
@@ -72,22 +74,22 @@ def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> Conditi
 
     It follows from the phase and the new `conditions` alone, so it never causes a write of its own.
     """
-    for each in _of_conditions(conditions.values()):
+    for each in _troubles_in_conditions(conditions.values()):
         if each.severity >= ReasonSeverity.FAULT and each.condition != reasons.AS_WANTED:
             return ConditionState("False", each.reason, each.message)
     ready = conditions[reasons.READY]
-    wanted = conditions[reasons.SCHEDULED].status == "True"
-    arrived = ready.status == "True" if wanted else phase in RESTING
+    is_wanted = conditions[reasons.SCHEDULED].status == "True"
+    has_arrived = ready.status == "True" if is_wanted else phase in RESTING
     agent = conditions.get(reasons.AGENT_READY)
-    if arrived and agent is not None and agent.status != "True":
+    if has_arrived and agent is not None and agent.status != "True":
         # Otherwise a commit that adds killIfCommands would pass although no agent is installed.
         return ConditionState("Unknown", agent.reason, agent.message)
     # During a wait, the phase may be the stored one.
-    arrived = arrived and reasons.PROGRESSING not in conditions
-    node = conditions.get(reasons.NODE_UNDISTURBED)
-    if node is not None and node.reason in _NOT_CLOSED:
-        return ConditionState("Unknown", node.reason, node.message)
-    return ConditionState("True" if arrived else "Unknown", ready.reason, ready.message)
+    has_arrived = has_arrived and reasons.PROGRESSING not in conditions
+    undisturbed = conditions.get(reasons.NODE_UNDISTURBED)
+    if undisturbed is not None and undisturbed.reason in _NOT_CLOSED:
+        return ConditionState("Unknown", undisturbed.reason, undisturbed.message)
+    return ConditionState("True" if has_arrived else "Unknown", ready.reason, ready.message)
 
 
 def is_joining(status: ScheduledMachineStatus) -> bool:
@@ -106,12 +108,12 @@ def needs_provider(conditions: Collection[Condition]) -> bool:
     return not any(each.type == reasons.SCHEDULED and each.reason in _SWITCHED_OFF for each in conditions)
 
 
-def _of_conditions(conditions: Collection[Condition]) -> list[MachineTrouble]:
+def _troubles_in_conditions(conditions: Collection[Condition]) -> list[MachineTrouble]:
     """Return the troubles that the conditions report: an overdue host first, then causes before effects.
 
     Routine reasons are left out. So is a fault of the provider while the machine is switched off.
     """
-    unusual = [each for each in conditions if each.reason not in _ROUTINE and _counts(each)]
+    unusual = [each for each in conditions if each.reason not in _ROUTINE and _may_be_trouble(each)]
     if not unusual:
         return []
     if not needs_provider(conditions):
@@ -120,7 +122,7 @@ def _of_conditions(conditions: Collection[Condition]) -> list[MachineTrouble]:
     return [trouble(each.reason, each.message, each.type) for each in unusual]
 
 
-def _counts(each: Condition) -> bool:
+def _may_be_trouble(each: Condition) -> bool:
     """Whether a condition may be reported as a trouble: it is ours, and does not repeat another one."""
     if each.type == reasons.AS_WANTED:
         # A later release may repeat a type of condition that this one does not know.
@@ -130,10 +132,11 @@ def _counts(each: Condition) -> bool:
     return each.type != reasons.MACHINE_READY and each.type in reasons.CONDITION_TYPES
 
 
-def _of_fields(status: ScheduledMachineStatus, now: datetime) -> Iterator[MachineTrouble]:
+def _troubles_in_fields(status: ScheduledMachineStatus, now: datetime) -> Iterator[MachineTrouble]:
     """Yield the troubles that follow from the other fields of status, such as an overdue return."""
-    if (due := due_back(status)) is not None and due <= now:
-        yield trouble(reasons.LENT_TOO_LONG, messages.lent_too_long(due, messages.STILL_LENT))
+    deadline = due_back(status)
+    if deadline is not None and deadline <= now:
+        yield trouble(reasons.LENT_TOO_LONG, messages.lent_too_long(deadline, messages.STILL_LENT))
     if status.shutdown is not None and status.shutdown.blocked_by:
         ready = condition(status.conditions, reasons.READY)
         if ready is not None and ready.reason == reasons.NODE_DRAINING:
@@ -152,14 +155,22 @@ def due_back(status: ScheduledMachineStatus) -> datetime | None:
     """
     if status.return_deadline is not None or not is_lent(status):
         return status.return_deadline
+    end = _expected_end_of_loan(status)
+    return later(end, OVERDUE) if end is not None else None
+
+
+def _expected_end_of_loan(status: ScheduledMachineStatus) -> datetime | None:
+    """Return when the loan should end by a status without a `returnDeadline`; None if it has no end."""
     if status.shutdown is not None:
         # Releases without AsWanted stored no returnDeadline.
-        end = None if condition(status.conditions, reasons.AS_WANTED) else status.shutdown.deadline
-    else:
-        end = status.next_cleanup
-        spot = status.spot_schedule
-        began = spot.last_transition_time if spot is not None else None
-        # A provider may leave an announcement in the past, after the change that it announced.
-        if decided_by_override(status) or (end and began and began >= end):
-            return None
-    return later(end, OVERDUE) if end is not None else None
+        is_of_old_release = condition(status.conditions, reasons.AS_WANTED) is None
+        return status.shutdown.deadline if is_of_old_release else None
+    announced_end = status.next_cleanup
+    if announced_end is None or decided_by_override(status):
+        return None
+    spot = status.spot_schedule
+    active_since = spot.last_transition_time if spot is not None else None
+    # A provider may leave an announcement in the past, after the change that it announced.
+    if active_since is not None and active_since >= announced_end:
+        return None
+    return announced_end

@@ -43,19 +43,19 @@ class Tally:
 
 def tally(before: ScheduledMachineStatus, after: ScheduledMachineStatus, events: Iterable[Event]) -> Tally:
     """Return what to count after `after` replaced `before`, with these Events."""
-    told = {event.reason for event in events}
-    answered = before.spot_schedule
-    answers = after.spot_schedule
-    was = answered.active if answered is not None else None
-    now = answers.active if answers is not None else None
+    event_reasons = {event.reason for event in events}
+    old_answer = before.spot_schedule.active if before.spot_schedule is not None else None
+    new_answer = after.spot_schedule.active if after.spot_schedule is not None else None
+    was_killed = before.decided_by == Decider.KILL_SWITCH.value
+    is_killed = after.decided_by == Decider.KILL_SWITCH.value
     return Tally(
-        killed=after.decided_by == Decider.KILL_SWITCH.value != before.decided_by,
-        transition=was is not None and now is not None and was is not now,
-        unsteady=reasons.PROVIDER_UNSTEADY in told,
-        drain=_drain(before, after),
-        reclaim=reasons.EMERGENCY_RECLAIM in told,
-        rapid_reclaim=reasons.RAPID_RE_RECLAIM in told,
-        cleanup_timed_out=reasons.FINALIZER_CLEANUP_TIMED_OUT in told,
+        killed=is_killed and not was_killed,
+        transition=old_answer is not None and new_answer is not None and old_answer is not new_answer,
+        unsteady=reasons.PROVIDER_UNSTEADY in event_reasons,
+        drain=_drain_outcome(before, after),
+        reclaim=reasons.EMERGENCY_RECLAIM in event_reasons,
+        rapid_reclaim=reasons.RAPID_RE_RECLAIM in event_reasons,
+        cleanup_timed_out=reasons.FINALIZER_CLEANUP_TIMED_OUT in event_reasons,
     )
 
 
@@ -81,14 +81,15 @@ def reclaim_times(decision: Decision, now: datetime) -> ReclaimTimes | None:
     """
     record = decision.status.reclaim
     actions = actions_in(decision.groups)
-    deletes = any(isinstance(action, Delete) and action.role is Role.MACHINE for action in actions)
-    returns = any(isinstance(action, ChangeNode) and action.step is NodeStep.RETURN for action in actions)
-    if not (deletes or returns) or record is None or not in_progress(record) or record.observed_at is None:
+    deletes_machine = any(isinstance(each, Delete) and each.role is Role.MACHINE for each in actions)
+    returns_node = any(isinstance(each, ChangeNode) and each.step is NodeStep.RETURN for each in actions)
+    if not deletes_machine and not returns_node:
+        return None
+    if record is None or not in_progress(record) or record.observed_at is None:
         return None
     # The Node is deleted together with the Machine only if it has no pod.
-    drained = (
-        record.pods_deleted_at is not None or returns or any(isinstance(it, DeleteNode) for it in actions)
-    )
+    deletes_node = any(isinstance(each, DeleteNode) for each in actions)
+    drained = record.pods_deleted_at is not None or returns_node or deletes_node
     since = record.received_at or record.observed_at
     return ReclaimTimes(
         latency=now - since,
@@ -97,10 +98,11 @@ def reclaim_times(decision: Decision, now: datetime) -> ReclaimTimes | None:
     )
 
 
-def _drain(before: ScheduledMachineStatus, after: ScheduledMachineStatus) -> str | None:
+def _drain_outcome(before: ScheduledMachineStatus, after: ScheduledMachineStatus) -> str | None:
     """Return how a drain ended between these two statuses, DRAINED or TIMED_OUT; None if none ended."""
     if after.shutdown is not None and after.shutdown.drained_at is not None:
-        counted = before.shutdown is not None and before.shutdown.drained_at is not None
-        return None if counted else DRAINED
-    entered = reason_of(after) == reasons.NODE_DRAIN_TIMED_OUT != reason_of(before)
-    return TIMED_OUT if entered else None
+        was_drained = before.shutdown is not None and before.shutdown.drained_at is not None
+        return None if was_drained else DRAINED
+    timed_out = reasons.NODE_DRAIN_TIMED_OUT
+    has_just_timed_out = reason_of(after) == timed_out and reason_of(before) != timed_out
+    return TIMED_OUT if has_just_timed_out else None

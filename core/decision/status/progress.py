@@ -13,11 +13,11 @@ def stalls_at(context: ReconcileContext, plan: Plan) -> datetime | None:
     """Return when the plan's wait counts as stalled; None if it does not wait, or is paused on purpose."""
     if not plan.if_stalled or context.paused_by is not None:
         return None
-    before = condition(context.status.conditions, reasons.PROGRESSING)
-    if before is not None and before.status == "False":
+    stored = condition(context.status.conditions, reasons.PROGRESSING)
+    if stored is not None and stored.status == "False":
         return context.now
-    since = before.last_transition_time if before is not None else None
-    return later(since or context.now.replace(microsecond=0), context.policy.stalled_after)
+    waiting_since = stored.last_transition_time if stored is not None else None
+    return later(waiting_since or context.now.replace(microsecond=0), context.policy.stalled_after)
 
 
 def progress_condition(context: ReconcileContext, plan: Plan) -> ConditionState | None:
@@ -25,9 +25,9 @@ def progress_condition(context: ReconcileContext, plan: Plan) -> ConditionState 
 
     It is True during a wait, and False, with advice for the user, once the wait has lasted too long.
     """
-    due = stalls_at(context, plan)
-    if due is None:
+    deadline = stalls_at(context, plan)
+    if deadline is None:
         return None
-    if context.now < due:
+    if context.now < deadline:
         return ConditionState("True", plan.reason, plan.message)
     return ConditionState("False", reasons.STALLED, f"{plan.message}. {plan.if_stalled}")

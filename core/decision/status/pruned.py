@@ -39,7 +39,8 @@ class Pruned:
         for field in attrs.fields(ScheduledMachineStatus):
             sent = getattr(self.sent, field.name)
             stored = getattr(self.stored, field.name)
-            if sent != stored == getattr(status, field.name):
+            was_dropped = sent != stored
+            if was_dropped and stored == getattr(status, field.name):
                 lost[field.name] = sent
         return attrs.evolve(status, **lost)
 
@@ -54,8 +55,8 @@ def lost_fields(sent: Any, stored: Any, path: str) -> Iterator[str]:
             if value is not None:
                 yield from lost_fields(value, stored.get(name), f"{path}.{name}")
     elif isinstance(sent, list) and isinstance(stored, list):
-        for value, found in zip(sent, stored, strict=False):
-            yield from lost_fields(value, found, path)
+        for sent_item, stored_item in zip(sent, stored, strict=False):
+            yield from lost_fields(sent_item, stored_item, path)
     elif stored is None and sent not in ({}, []):
         yield path
 

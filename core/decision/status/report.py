@@ -1,7 +1,7 @@
 """Derive the new status from the observation and the plan."""
 
 from datetime import datetime
-from typing import Final
+from typing import Final, NamedTuple
 
 import attrs
 
@@ -27,7 +27,7 @@ from fivespot.core.decision.want import verdict as verdicts
 from fivespot.core.decision.want.target import offer_of
 from fivespot.core.instant import later
 
-_AT_ONCE: Final = frozenset({"Forbidden", "Invalid", reasons.REFERENCES_INVALID})
+_PERMANENT_FAILURES: Final = frozenset({"Forbidden", "Invalid", reasons.REFERENCES_INVALID})
 """Failures that a retry does not fix. The phase becomes Error without a delay."""
 _NEXT_FIELDS: Final = ("next_transition", "next_activation", "next_cleanup")
 
@@ -42,34 +42,38 @@ class Report:
     late_at: datetime | None
 
 
-def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
+class _NextChanges(NamedTuple):
+    """The next change of the target, and the provider's next activation and cleanup."""
+
+    transition: datetime | None
+    activation: datetime | None
+    cleanup: datetime | None
+
+
+def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
     """Return the new status. Fields whose source could not be read stay as stored.
 
     The result also has the Events for what has changed, and the times at which the status may change without
-    any event. `found` is the input that depends on the way of lending.
+    any event. `findings` is the input that depends on the way of lending.
     """
     failure = context.obs.failure
-    failed_until = None
+    error_at = None
     # A failed set-up of the agent or copy of the hold is logged and retried, but does not change the phase.
     if failure is not None and failure.kind not in (StepKind.AGENT, StepKind.COPY_HOLD):
-        plan, failed_until = _overlay_failure(context, plan, failure)
+        plan, error_at = _overlay_failure(context, plan, failure)
     stored = context.status
     phase = phase_of(context.goal, plan.state, stored.phase)
     ready = phase == Phase.ACTIVE.value and _node_ready(context, plan)
-    upcoming, opens, closes = _next_changes(context)
-    message = f"{plan.message}{plan.remedy}" or stored.message
-    if plan.message and context.target.is_override_on:
-        # The message of a removal contains the override already.
-        message = f"{plan.message}; {context.target.why}"
-    if plan.clear and plan.message and (missed := found.host_reset) is not None:
-        message = f"{missed.message}; {message}"
-    due_back = return_of(context, node_stays=found.node_stays)
+    upcoming = _next_changes(context)
+    message = _status_message(context, plan, findings)
+    due_back = return_of(context, node_stays=findings.node_stays)
     agent = agent_readiness(context)
     plan, pressure_at = with_node_that_takes_no_pods(context, plan)
-    state = ConditionState("True" if ready else "False", plan.reason, message or "")
-    conditions, told = conditions_of(Sources(context, plan, found, state, due_back.condition, agent), phase)
-    created = context.loan_began
-    last_join, failed_joins = _join_history(context, created, ready=ready)
+    ready_condition = ConditionState("True" if ready else "False", plan.reason, message or "")
+    sources = Sources(context, plan, findings, ready=ready_condition, late=due_back.condition, agent=agent)
+    conditions, condition_events = conditions_of(sources, phase)
+    loan_began = context.loan_began
+    last_join, failed_joins = _join_history(context, loan_began, ready=ready)
     status = ScheduledMachineStatus(
         phase=phase,
         ready=ready,
@@ -78,51 +82,63 @@ def report(context: ReconcileContext, plan: Plan, found: Findings) -> Report:
         observed_generation=context.machine.metadata.generation,
         decided_by=context.target.decider.value,
         conditions=conditions,
-        machine_ref=found.machine_ref,
-        bootstrap_ref=found.bootstrap_ref,
-        infrastructure_ref=found.infrastructure_ref,
+        machine_ref=findings.machine_ref,
+        bootstrap_ref=findings.bootstrap_ref,
+        infrastructure_ref=findings.infrastructure_ref,
         node_ref=plan.node_ref,
-        lent_since=found.lent_since,
+        lent_since=findings.lent_since,
         last_node=plan.last_node,
-        provider_id=found.provider_id,
-        applied_node_taints=_taints(plan, stored),
-        last_scheduled_time=created or stored.last_scheduled_time,
+        provider_id=findings.provider_id,
+        applied_node_taints=_applied_taints(plan, stored),
+        last_scheduled_time=loan_began or stored.last_scheduled_time,
         last_join=last_join,
         failed_joins=failed_joins,
-        next_activation=opens,
-        next_cleanup=closes,
-        next_transition=upcoming,
+        next_activation=upcoming.activation,
+        next_cleanup=upcoming.cleanup,
+        next_transition=upcoming.transition,
         kept_until=context.facts.need.host.kept_until,
         connection_kept=(context.obs.access_lost is not None) if unreachable(conditions) else None,
         return_deadline=due_back.deadline,
         spot_schedule=context.spot,
-        spec_check=found.spec_check,
+        spec_check=findings.spec_check,
         shutdown=plan.shutdown,
         reclaim=plan.reclaim,
         provisioning=plan.provisioning,
         record=None if context.obs.keeps_record is False else stored.record,
     )
-    changed = status != stored
-    throttled_until = _throttled_until(context, status) if changed else None
+    has_changed = status != stored
+    throttled_until = _throttled_until(context, status) if has_changed else None
     if throttled_until is not None:
         status = stored
-        changed = False
-    if changed and context.obs.keeps_record:
+        has_changed = False
+    if has_changed and context.obs.keeps_record:
         status = attrs.evolve(status, record=next_record(context, status))
     return Report(
         status=status,
-        events=_change_events(context, status, plan, told) if changed else (),
+        events=_change_events(context, status, plan, condition_events) if has_changed else (),
         late_at=due_back.late_at,
         wakes=(
             due_back.late_at,
             agent.until,
             pressure_at,
-            failed_until,
+            error_at,
             throttled_until,
             stalls_at(context, plan),
             verdicts.stale_until(context.verdict, context.now),
         ),
     )
+
+
+def _status_message(context: ReconcileContext, plan: Plan, findings: Findings) -> str | None:
+    """Return the new `status.message`. The stored one stays if the plan has nothing to say."""
+    if not plan.message:
+        return plan.remedy or context.status.message
+    # An override `off` needs no mention: the message of a removal contains it already.
+    ending = f"; {context.target.why}" if context.target.is_override_on else plan.remedy
+    message = f"{plan.message}{ending}"
+    if plan.clear and findings.host_reset is not None:
+        return f"{findings.host_reset.message}; {message}"
+    return message
 
 
 def _overlay_failure(context: ReconcileContext, plan: Plan, failure: Failure) -> tuple[Plan, datetime | None]:
@@ -131,14 +147,14 @@ def _overlay_failure(context: ReconcileContext, plan: Plan, failure: Failure) ->
     A step that keeps failing, or that no retry can fix, sets the phase Error now; then the time is None. The
     actions are still retried.
     """
-    until = later(failure.since, context.policy.error_after)
+    error_at = later(failure.since, context.policy.error_after)
     reason = _failure_reason(failure)
     message = messages.step_failed(failure.step, failure.message)
-    if failure.reason in _AT_ONCE or context.now >= until:
+    if failure.reason in _PERMANENT_FAILURES or context.now >= error_at:
         return attrs.evolve(plan, state=Existence.FAILING, reason=reason, message=message), None
     if failure.reason == reasons.NAME_CONFLICT:
-        return attrs.evolve(plan, reason=reason, message=message), until
-    return plan, until
+        return attrs.evolve(plan, reason=reason, message=message), error_at
+    return plan, error_at
 
 
 def _failure_reason(failure: Failure) -> str:
@@ -164,50 +180,52 @@ def _node_ready(context: ReconcileContext, plan: Plan) -> bool:
 
 
 def _join_history(
-    context: ReconcileContext, created: datetime | None, *, ready: bool
+    context: ReconcileContext, loan_began: datetime | None, *, ready: bool
 ) -> tuple[LastJoin | None, int | None]:
     """Return when the host last joined, and how often it has failed to join since then.
-
-    `created` is when the loan began, and None without one.
 
     Each new loan counts as a failed join until its Node is Ready, which resets the count.
     """
     stored = context.status
-    failed = stored.failed_joins
+    failed_joins = stored.failed_joins
+    if loan_began is None:
+        return stored.last_join, failed_joins
     # A Node that is open at first sight counts as lent, also if it is only drained.
-    if created is not None and created != stored.last_scheduled_time and context.target.up:
-        failed = (failed or 0) + 1
-    if created is None or not ready or not failed:
-        return stored.last_join, failed
+    is_new_loan = loan_began != stored.last_scheduled_time and context.target.up
+    if is_new_loan:
+        failed_joins = (failed_joins or 0) + 1
+    if not ready or not failed_joins:
+        return stored.last_join, failed_joins
     # An adopted machine joined long ago, not now.
-    usual = created <= context.now <= later(created, context.policy.provisioning_timeout)
-    return LastJoin(started_at=created, joined_at=context.now) if usual else stored.last_join, None
+    if loan_began <= context.now <= later(loan_began, context.policy.provisioning_timeout):
+        return LastJoin(started_at=loan_began, joined_at=context.now), None
+    return stored.last_join, None
 
 
-def _taints(plan: Plan, stored: ScheduledMachineStatus) -> tuple[Taint, ...]:
+def _applied_taints(plan: Plan, stored: ScheduledMachineStatus) -> tuple[Taint, ...]:
     """Return the new `status.appliedNodeTaints`: the plan's, none if nothing exists, else the stored ones."""
     if plan.taints is not None:
         return plan.taints.applied
     return () if plan.clear else stored.applied_node_taints
 
 
-def _next_changes(context: ReconcileContext) -> tuple[datetime | None, datetime | None, datetime | None]:
-    """Return the next change of the target, and the provider's next activation and cleanup.
-
-    The latter two stay as stored while the provider cannot be read.
-    """
+def _next_changes(context: ReconcileContext) -> _NextChanges:
+    """Return the announced times for status. The provider's stay as stored while it cannot be read."""
     verdict = context.verdict
     target = context.target
-    opens = verdicts.announced_start(verdict, context.status)
+    activation = verdicts.announced_start(verdict, context.status)
     if verdict.active is None:
-        closes = context.status.next_cleanup
+        cleanup = context.status.next_cleanup
     else:
-        closes = verdict.next_transition if verdict.active else None
-    # If a stronger rule decides, the provider's next change moves nothing.
-    change = (closes if target.up else opens) if target.decider is context.schedule.decider else target.until
+        cleanup = verdict.next_transition if verdict.active else None
+    if target.decider is context.schedule.decider:
+        transition = cleanup if target.up else activation
+    else:
+        # A stronger rule decides, so the provider's next change moves nothing.
+        transition = target.until
     if not target.up:
-        change = _next_loan(context, change, opens or closes)
-    return change, opens, closes
+        transition = _next_loan(context, transition, changes_at=activation or cleanup)
+    return _NextChanges(transition, activation, cleanup)
 
 
 def _next_loan(
@@ -234,28 +252,34 @@ def _throttled_until(context: ReconcileContext, status: ScheduledMachineStatus) 
     This limits the writes for a provider that keeps moving its announced time.
     """
     stored = context.status
-    written = context.obs.status_written_at
-    if written is None or written > context.now:
+    written_at = context.obs.status_written_at
+    if written_at is None or written_at > context.now:
         return None
-    due = later(written, context.policy.next_transition_interval)
-    if context.now >= due:
+    next_write_at = later(written_at, context.policy.next_transition_interval)
+    if context.now >= next_write_at:
         return None
     as_stored = {name: getattr(stored, name) for name in _NEXT_FIELDS}
-    return due if attrs.evolve(status, **as_stored) == stored else None
+    only_next_times_differ = attrs.evolve(status, **as_stored) == stored
+    return next_write_at if only_next_times_differ else None
 
 
 def _change_events(
-    context: ReconcileContext, status: ScheduledMachineStatus, plan: Plan, told: tuple[Event, ...]
+    context: ReconcileContext, status: ScheduledMachineStatus, plan: Plan, condition_events: tuple[Event, ...]
 ) -> tuple[Event, ...]:
     """Return the Events for a status that has changed.
 
-    These are the plan's, those of the conditions (`told`), and one for a new phase or a new reason of Ready,
+    These are the plan's, those of the conditions, and one for a new phase or a new reason of Ready,
     unless another Event has that reason already.
     """
-    events = plan.events + told
-    before, after = (condition(each.conditions, reasons.READY) for each in (context.status, status))
-    if after is None or any(event.reason == after.reason for event in events):
+    events = plan.events + condition_events
+    old_ready = condition(context.status.conditions, reasons.READY)
+    new_ready = condition(status.conditions, reasons.READY)
+    if new_ready is None or any(event.reason == new_ready.reason for event in events):
         return events
-    if before is not None and before.reason == after.reason and status.phase == context.status.phase:
+    if (
+        old_ready is not None
+        and old_ready.reason == new_ready.reason
+        and status.phase == context.status.phase
+    ):
         return events
-    return (*events, Event(after.reason, f"{status.phase}: {after.message}"))
+    return (*events, Event(new_ready.reason, f"{status.phase}: {new_ready.message}"))

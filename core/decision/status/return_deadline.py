@@ -17,7 +17,7 @@ from fivespot.core.decision.status.due_since import unwanted_since, urgent_since
 from fivespot.core.decision.want.verdict import OVERDUE, announced_end
 from fivespot.core.instant import later
 
-_RESET: Final = timedelta(minutes=5)
+_TIME_FOR_RESET: Final = timedelta(minutes=5)
 """The time that a host gets after its drain, for example for its reset."""
 
 
@@ -62,7 +62,7 @@ def _by_announcement(context: ReconcileContext) -> Return:
         # Not stored yet: it would shorten the time of a removal that begins punctually.
         return Return(late_at=deadline)
     why = messages.end_not_confirmed(context.spot.held_from)
-    return Return(deadline=deadline, late_at=deadline, condition=_late(deadline, why))
+    return Return(deadline=deadline, late_at=deadline, condition=_late_condition(deadline, why))
 
 
 def _by_removal(context: ReconcileContext, why: str) -> Return:
@@ -72,22 +72,28 @@ def _by_removal(context: ReconcileContext, why: str) -> Return:
 
     `why` is the explanation in the condition once the host is late.
     """
-    urgent = context.is_due_back_now
-    graceful = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds) + _RESET
-    causes = (
-        (context.removal_time, _RESET if urgent else graceful),
-        (unwanted_since(context), graceful),
-        (urgent_since(context) if urgent else None, _RESET),
+    is_urgent = context.is_due_back_now
+    graceful_time = (
+        timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds) + _TIME_FOR_RESET
     )
-    ends = [later(since, allowed).replace(microsecond=0) for since, allowed in causes if since is not None]
-    deadline = min(filter(None, (*ends, context.status.return_deadline, context.obs.return_deadline)))
+    # For each cause of the removal: since when it applies, and the time that it allows.
+    causes = (
+        (context.removal_time, _TIME_FOR_RESET if is_urgent else graceful_time),
+        (unwanted_since(context), graceful_time),
+        (urgent_since(context) if is_urgent else None, _TIME_FOR_RESET),
+    )
+    deadlines = [
+        later(since, allowed).replace(microsecond=0) for since, allowed in causes if since is not None
+    ]
+    earlier_deadlines = filter(None, (context.status.return_deadline, context.obs.return_deadline))
+    deadline = min([*deadlines, *earlier_deadlines])
     return Return(
         deadline=deadline,
         late_at=later(deadline, context.obs.clock_set_by),
-        condition=_late(deadline, why) if context.removal_time >= deadline else None,
+        condition=_late_condition(deadline, why) if context.removal_time >= deadline else None,
     )
 
 
-def _late(deadline: datetime, why: str) -> ConditionState:
+def _late_condition(deadline: datetime, why: str) -> ConditionState:
     """Return the condition ReturnedOnTime for a host that is past its deadline."""
     return ConditionState("False", reasons.LENT_TOO_LONG, messages.lent_too_long(deadline, why))

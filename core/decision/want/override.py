@@ -43,8 +43,8 @@ def override_of(annotations: Mapping[str, str]) -> Override | InvalidSpec | None
     text = annotations.get(OVERRIDE)
     if text is None:
         return None
-    state, ends, end = text.partition(_UNTIL)
+    state, has_end, end = text.partition(_UNTIL)
     try:
-        return Override(active=_STATES[state], until=parse_instant(end) if ends else None)
+        return Override(active=_STATES[state], until=parse_instant(end) if has_end else None)
     except (KeyError, ValueError):
         return InvalidSpec(FIELD, text, "write on, off, or either with an end: on until 2026-03-02T18:00:00Z")

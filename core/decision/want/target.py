@@ -101,13 +101,12 @@ def with_kill_switch_of_host(obs: Observation, now: datetime) -> Observation:
     machine = obs.machine
     if not obs.host_killed_by:
         return obs
-    held = reclaim.held(machine.status.reclaim) and not is_released(machine, now)
-    kept_out = held or not machine.intent.enabled
-    if machine.intent.kill_switch or (kept_out and not is_lent(machine.status)):
+    is_held = reclaim.held(machine.status.reclaim) and not is_released(machine, now)
+    is_kept_out = is_held or not machine.intent.enabled
+    if machine.intent.kill_switch or (is_kept_out and not is_lent(machine.status)):
         return attrs.evolve(obs, host_killed_by="")  # it has a reason of its own
-    return attrs.evolve(
-        obs, machine=attrs.evolve(machine, intent=attrs.evolve(machine.intent, kill_switch=True))
-    )
+    killed_intent = attrs.evolve(machine.intent, kill_switch=True)
+    return attrs.evolve(obs, machine=attrs.evolve(machine, intent=killed_intent))
 
 
 def facts_of(
@@ -129,12 +128,18 @@ def facts_of(
     status = obs.machine.status
     reference = obs.machine.intent.schedule
     verdict = verdict_of(obs.provider, reference)
-    due = status.next_activation or status.next_cleanup
+    announced_change = status.next_activation or status.next_cleanup
     spot = spot_schedule(
-        verdict, status.spot_schedule, reference, now, begun=begun, due=due, window=policy.unsteady_window
+        verdict,
+        status.spot_schedule,
+        reference,
+        now,
+        begun=begun,
+        due=announced_change,
+        window=policy.unsteady_window,
     )
-    stays = lent and status.shutdown is None and not decided_by_override(status)
-    schedule = effective(verdict, spot, machine_exists=stays)
+    stays_lent = lent and status.shutdown is None and not decided_by_override(status)
+    schedule = effective(verdict, spot, machine_exists=stays_lent)
     override = override_of(obs.machine.metadata.annotations)
     need = need_of(obs.machine, host, requested, now)
     facts = Facts(obs=obs, schedule=schedule, requested=requested, override=override, now=now, need=need)
@@ -164,7 +169,7 @@ def _cluster_text(facts: Facts) -> str:
     return messages.being_deleted(cluster, deleting=_cluster_deleting(facts))
 
 
-def _override(facts: Facts) -> Override | None:
+def _current_override(facts: Facts) -> Override | None:
     """Return the override, unless it has ended."""
     override = facts.override
     return override if isinstance(override, Override) and override.applies(facts.now) else None
@@ -179,7 +184,7 @@ def _override_text(facts: Facts) -> str:
 
 
 def _override_is_on(facts: Facts) -> bool:
-    override = _override(facts)
+    override = _current_override(facts)
     return override is not None and override.active
 
 
@@ -208,10 +213,14 @@ _CHAIN: Final = (
         lambda facts: bool(facts.need.after_release) and offer_of(facts).up,
         lambda facts: facts.need.after_release,
     ),
-    _Link(Decider.OVERRIDE, lambda facts: _override(facts) is not None, _override_text, _override_is_on),
+    _Link(
+        Decider.OVERRIDE, lambda facts: _current_override(facts) is not None, _override_text, _override_is_on
+    ),
 )
 """The steps, strongest first. If none of them applies, the schedule decides."""
-_OF_OPERATORS: Final = tuple(link for link in _CHAIN if link.decider not in {Decider.RECLAIM, Decider.OWNER})
+_CHAIN_WITHOUT_OWNER: Final = tuple(
+    link for link in _CHAIN if link.decider not in {Decider.RECLAIM, Decider.OWNER}
+)
 
 
 def chain(facts: Facts) -> tuple[Step, ...]:
@@ -219,14 +228,14 @@ def chain(facts: Facts) -> tuple[Step, ...]:
 
     `5spot explain` prints them, to show why a machine is wanted or not. The schedule comes last.
     """
-    links = tuple(
+    steps = tuple(
         Step(decider=link.decider, decides=link.decides(facts), up=link.up(facts), text=link.text(facts))
         for link in _CHAIN
         if link.decider is not Decider.OWNER or link.decides(facts)
     )
     schedule = facts.schedule
-    last = Step(decider=schedule.decider, decides=True, up=schedule.active, text=schedule.text)
-    return (*links, last)
+    schedule_step = Step(decider=schedule.decider, decides=True, up=schedule.active, text=schedule.text)
+    return (*steps, schedule_step)
 
 
 def target_of(facts: Facts) -> Target:
@@ -235,7 +244,7 @@ def target_of(facts: Facts) -> Target:
     The order is: deletion, kill switch, reclaim, `spec.enabled`, deletion of the Cluster, the owner's keep or
     presence, the override, and last the schedule.
     """
-    return _first_of(_CHAIN, facts)
+    return _target_by_first_rule(_CHAIN, facts)
 
 
 def offer_of(facts: Facts) -> Target:
@@ -244,31 +253,32 @@ def offer_of(facts: Facts) -> Target:
     This is the offer: what the schedule and the operators want. It shows whether only the owner prevents a
     loan.
     """
-    return _first_of(_OF_OPERATORS, facts)
+    return _target_by_first_rule(_CHAIN_WITHOUT_OWNER, facts)
 
 
-def _first_of(links: tuple[_Link, ...], facts: Facts) -> Target:
+def _target_by_first_rule(links: tuple[_Link, ...], facts: Facts) -> Target:
     """Return the target from the first of these rules that applies, else from the schedule."""
     for link in links:
         if link.decides(facts):
-            return _target(facts, link.decider, link.text(facts), up=link.up(facts))
+            return _build_target(facts, link.decider, link.text(facts), up=link.up(facts))
     schedule = facts.schedule
-    return _target(facts, schedule.decider, schedule.text, up=schedule.active)
+    return _build_target(facts, schedule.decider, schedule.text, up=schedule.active)
 
 
-def _target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Target:
+def _build_target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Target:
     """Build the Target once the rule `decider` has decided: add how fast to leave, and when the rule ends.
 
     `up` says whether the machine is wanted, and `why` is the rule's sentence for people.
     """
-    override = _override(facts) if decider is Decider.OVERRIDE else None
+    override = _current_override(facts) if decider is Decider.OVERRIDE else None
     # The kill switch and a reclaim make a removal urgent, whichever step decides.
     machine = facts.obs.machine
     asked = machine.intent.kill_switch or facts.requested is not None
+    is_urgent = not up and must_leave_now(machine.status, asked=asked)
     return Target(
         up=up,
         decider=decider,
-        manner=Manner.NOW if not up and must_leave_now(machine.status, asked=asked) else Manner.GRACEFUL,
+        manner=Manner.NOW if is_urgent else Manner.GRACEFUL,
         why=why,
         until=override.until if override is not None else _kept_until(facts, decider),
     )
@@ -276,5 +286,9 @@ def _target(facts: Facts, decider: Decider, why: str, *, up: bool) -> Target:
 
 def _kept_until(facts: Facts, decider: Decider) -> datetime | None:
     """Return the end of the owner's keep if the keep, or the hold that it caused, decides the target."""
-    hold = facts.need.reclaim if decider is Decider.RECLAIM else None
-    return facts.need.host.kept_until if decider is Decider.OWNER or (hold and hold.ends.keeping) else None
+    hold = facts.need.reclaim
+    if decider is Decider.OWNER:
+        return facts.need.host.kept_until
+    if decider is Decider.RECLAIM and hold is not None and hold.ends.keeping:
+        return facts.need.host.kept_until
+    return None

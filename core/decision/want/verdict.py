@@ -80,7 +80,7 @@ def verdict_of(provider: "Known[ProviderView]", reference: ScheduleReference | N
         return _no_answer(reasons.PROVIDER_NOT_FOUND, messages.NO_REFERENCE)
     name = reference.label
     if isinstance(provider, Present):
-        return _of_status(provider.value, name)
+        return _verdict_of_status(provider.value, name)
     if isinstance(provider, Absent):
         if provider.why == reasons.PROVIDER_CRD_NOT_INSTALLED:
             return _no_answer(provider.why, messages.provider_not_served(reference.kind))
@@ -93,7 +93,7 @@ def _no_answer(reason: str, message: str, stale_since: datetime | None = None) -
     return Verdict(active=None, reason=reason, message=message, stale_since=stale_since)
 
 
-def _of_status(provider: ProviderView, name: str) -> Verdict:
+def _verdict_of_status(provider: ProviderView, name: str) -> Verdict:
     """Return the verdict from the status of a provider that exists. `name` names it in messages.
 
     The answer counts only if `status.active` is a boolean, no condition Ready denies it, and it is not about
@@ -101,7 +101,7 @@ def _of_status(provider: ProviderView, name: str) -> Verdict:
     """
     status = provider.status or {}
     active = status.get("active")
-    fault = _not_ready(status)
+    fault = _why_not_ready(status)
     if not isinstance(active, bool):
         # A provider that has never had an answer may still say why, such as a cycle of references.
         text = messages.provider_not_ready(name, fault) if fault else messages.provider_without_answer(name)
@@ -122,7 +122,7 @@ def _of_status(provider: ProviderView, name: str) -> Verdict:
     )
 
 
-def _not_ready(status: Mapping[str, Any]) -> str | None:
+def _why_not_ready(status: Mapping[str, Any]) -> str | None:
     """Return why the provider is not Ready, which may be empty; None if it may be Ready."""
     conditions = status.get("conditions")
     if conditions is None:
@@ -141,12 +141,12 @@ def overdue_at(verdict: Verdict) -> datetime | None:
 
     An overdue answer still counts. A condition reports that the provider's controller may not be running.
     """
-    due = verdict.next_transition
-    if due is None or verdict.active is None:
+    announced_at = verdict.next_transition
+    if announced_at is None or verdict.active is None:
         return None
-    if verdict.last_transition is not None and verdict.last_transition >= due:
+    if verdict.last_transition is not None and verdict.last_transition >= announced_at:
         return None
-    return later(due, OVERDUE)
+    return later(announced_at, OVERDUE)
 
 
 def announced_start(verdict: Verdict, status: ScheduledMachineStatus) -> datetime | None:
@@ -206,32 +206,24 @@ def spot_schedule(
     `due` is when the provider announced a change. The third unannounced change within `window` makes the
     answer unsteady.
     """
-    stored = stored or _NOTHING
-    if verdict.active is not None:
-        name = reference.label if reference is not None else None
-        changes = _changes(verdict, stored, name, now, due)
-        if _is_unsteady(stored, changes, now, window):
-            return _unsteady(verdict, stored, changes, name, window)
-        if (
-            stored.resolved
-            and stored.ignored_answer is None
-            and (stored.active, stored.message, stored.held_from) == (verdict.active, verdict.message, name)
-        ):
-            return stored
-        since = now if stored.active is not verdict.active else stored.last_transition_time
-        return SpotScheduleStatus(
-            resolved=True,
-            active=verdict.active,
-            reason=verdict.reason,
-            message=verdict.message,
-            held_from=name,
-            last_transition_time=since,
-            changed_at=(changes or None) if stored.ignored_answer is None else None,
-            generation=stored.generation if stored.active is verdict.active else verdict.generation,
-        )
+    stored = stored or _NO_STORED_ANSWER
+    if verdict.active is None:
+        return _status_without_answer(verdict, stored, now, begun=begun)
+    name = reference.label if reference is not None else None
+    changes = _unannounced_changes(verdict, stored, name, now, due)
+    if _is_unsteady(stored, changes, now, window):
+        return _unsteady_status(verdict, stored, changes, name, window)
+    return _steady_status(verdict, stored, changes, name, now)
+
+
+def _status_without_answer(
+    verdict: Verdict, stored: SpotScheduleStatus, now: datetime, *, begun: bool
+) -> SpotScheduleStatus:
+    """Return `status.spotSchedule` while the provider has no usable answer: it holds the last one."""
     if begun and stored.active is False:
         stored = attrs.evolve(stored, active=True)
-    if stale_until(verdict, now) is not None:
+    is_briefly_stale = stale_until(verdict, now) is not None
+    if is_briefly_stale:
         return stored
     if stored.active is None:
         message = messages.never_answered(verdict.message)
@@ -240,13 +232,42 @@ def spot_schedule(
     return attrs.evolve(stored, resolved=False, reason=verdict.reason, message=message)
 
 
-_NOTHING: Final = SpotScheduleStatus()
+def _steady_status(
+    verdict: Verdict,
+    stored: SpotScheduleStatus,
+    changes: tuple[datetime, ...],
+    name: str | None,
+    now: datetime,
+) -> SpotScheduleStatus:
+    """Return `status.spotSchedule` for an answer that counts; `stored` itself if that has this answer."""
+    was_steady = stored.ignored_answer is None
+    says_the_same = (stored.active, stored.message, stored.held_from) == (
+        verdict.active,
+        verdict.message,
+        name,
+    )
+    if stored.resolved and was_steady and says_the_same:
+        return stored
+    has_flipped = stored.active is not verdict.active
+    return SpotScheduleStatus(
+        resolved=True,
+        active=verdict.active,
+        reason=verdict.reason,
+        message=verdict.message,
+        held_from=name,
+        last_transition_time=now if has_flipped else stored.last_transition_time,
+        changed_at=changes if was_steady and changes else None,
+        generation=verdict.generation if has_flipped else stored.generation,
+    )
+
+
+_NO_STORED_ANSWER: Final = SpotScheduleStatus()
 
 
 # A provider that changes its answer too often
 
 
-def _changes(
+def _unannounced_changes(
     verdict: Verdict, stored: SpotScheduleStatus, name: str | None, now: datetime, due: datetime | None
 ) -> tuple[datetime, ...]:
     """Return the times of the provider's last three unannounced changes of its answer.
@@ -256,16 +277,28 @@ def _changes(
     They show whether the answer flaps. `name` is the present provider, and `due` the time for which it
     announced a change.
     """
-    edited = stored.generation not in (None, verdict.generation) or stored.held_from not in (None, name)
-    if edited and stored.ignored_answer is not None:
+    has_new_generation = stored.generation not in (None, verdict.generation)
+    is_other_provider = stored.held_from not in (None, name)
+    was_edited = has_new_generation or is_other_provider
+    was_unsteady = stored.ignored_answer is not None
+    if was_edited and was_unsteady:
         return ()
-    before = stored.active if stored.ignored_answer is None else stored.ignored_answer
-    if before is None or before is verdict.active:
-        return stored.changed_at or ()
+    earlier_changes = stored.changed_at or ()
+    last_answer = stored.ignored_answer if was_unsteady else stored.active
+    if last_answer is None or last_answer is verdict.active:
+        return earlier_changes
+    if was_edited or _is_announced_change(stored, now, due):
+        return ()
+    return (*earlier_changes, now)[-_TOO_MANY:]
+
+
+def _is_announced_change(stored: SpotScheduleStatus, now: datetime, announced_at: datetime | None) -> bool:
+    """Whether a change of the answer at `now` is the one that the provider has announced."""
+    if announced_at is None or later(now, _CLOCK_SKEW) < announced_at:
+        return False
     # A provider may leave its `nextTransitionTime` in the past. It announced one change, not all that follow.
-    last = stored.changed_at[-1] if stored.changed_at else stored.last_transition_time
-    announced = due is not None and later(now, _CLOCK_SKEW) >= due and (last is None or last < due)
-    return () if edited or announced else (*(stored.changed_at or ()), now)[-_TOO_MANY:]
+    last_change = stored.changed_at[-1] if stored.changed_at else stored.last_transition_time
+    return last_change is None or last_change < announced_at
 
 
 def _is_unsteady(
@@ -280,14 +313,11 @@ def _is_unsteady(
     if stored.ignored_answer is not None:
         # If the last change is far in the future, the clock was set back.
         return abs(now - changes[-1]) < window
-    return (
-        changes != stored.changed_at
-        and len(changes) == _TOO_MANY
-        and changes[-1] <= later(changes[0], window)
-    )
+    has_just_changed = changes != stored.changed_at
+    return has_just_changed and len(changes) == _TOO_MANY and changes[-1] <= later(changes[0], window)
 
 
-def _unsteady(
+def _unsteady_status(
     verdict: Verdict,
     stored: SpotScheduleStatus,
     changes: tuple[datetime, ...],
@@ -317,7 +347,9 @@ def steady_at(spot: SpotScheduleStatus, window: timedelta) -> datetime | None:
 
     The machine is requeued at that time. Return None if no answer is being ignored.
     """
-    return None if spot.ignored_answer is None or not spot.changed_at else later(spot.changed_at[-1], window)
+    if spot.ignored_answer is None or not spot.changed_at:
+        return None
+    return later(spot.changed_at[-1], window)
 
 
 @attrs.define(kw_only=True)
