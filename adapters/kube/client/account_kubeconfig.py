@@ -27,11 +27,12 @@ async def account_kubeconfig(gateway: Gateway, context: Context) -> str:
     Raises:
         FivespotError: there is no token, or the server at this address refuses it.
     """
-    data = await _token_data(gateway)
+    data = await _wait_for_token_data(gateway)
     # A token that never expires must not go to a server that is not verified.
-    authority = (
-        data.get("ca.crt") if context.insecure else base64.b64encode(context.authority.content).decode()
-    )
+    if context.insecure:
+        authority = data.get("ca.crt")
+    else:
+        authority = base64.b64encode(context.authority.content).decode()
     cluster = {
         "server": context.server,
         "certificate-authority-data": authority,
@@ -40,20 +41,19 @@ async def account_kubeconfig(gateway: Gateway, context: Context) -> str:
     }
     user = {"token": base64.b64decode(data["token"]).decode()}
     text = yaml.safe_dump(single_context({key: value for key, value in cluster.items() if value}, user))
-    await _try(text, context.server)
+    await _require_accepted(text, context.server)
     return text
 
 
-async def _token_data(gateway: Gateway) -> dict[str, str]:
+async def _wait_for_token_data(gateway: Gateway) -> dict[str, str]:
     """Return the data of the controller's token Secret. Wait until Kubernetes has filled in the token."""
     for _ in range(_TOKEN_TIMEOUT):
         try:
-            data: dict[str, str] = (await gateway.get(SECRETS, SYSTEM_NAMESPACE, CONTROLLER_TOKEN)).get(
-                "data"
-            ) or {}
+            secret = await gateway.get(SECRETS, SYSTEM_NAMESPACE, CONTROLLER_TOKEN)
         except NotFound:
             remedy = "5spot manifests --systemd --lend-nodes | kubectl apply -f -"
             raise FivespotError(f"{_SECRET} does not exist; to create it: {remedy}") from None
+        data: dict[str, str] = secret.get("data") or {}
         if data.get("token"):
             return data
         await asyncio.sleep(1)
@@ -62,14 +62,14 @@ async def _token_data(gateway: Gateway) -> dict[str, str]:
     )
 
 
-async def _try(text: str, server: str) -> None:
+async def _require_accepted(kubeconfig: str, server: str) -> None:
     """Send a request with the new kubeconfig, and raise FivespotError if that fails.
 
     A proxy with its own logins refuses the cluster's tokens. That should fail now, and not later in the
     service.
     """
     with tempfile.NamedTemporaryFile("w") as file:
-        file.write(text)
+        file.write(kubeconfig)
         file.flush()
         try:
             async with await Gateway.connect(kubeconfig=file.name) as gateway:

@@ -2,8 +2,8 @@
 
 import asyncio
 import re
-from collections.abc import Collection, Iterable, Mapping
-from typing import Any, Final
+from collections.abc import Callable, Collection, Iterable, Mapping
+from typing import Any, Final, NamedTuple
 
 import attrs
 
@@ -24,7 +24,7 @@ from fivespot.core.tools.views.apply_patch import (
 )
 from fivespot.core.tools.views.applying import stored_objects
 
-_BY_RBAC: Final = re.compile(r'cannot \w+ resource "')
+_RBAC_DENIAL: Final = re.compile(r'cannot \w+ resource "')
 _TAKEOVER: Final = "a dry run keeps the fields of an earlier client-side apply, which kubectl then removes"
 
 
@@ -73,64 +73,93 @@ async def preview_apply(
     `old` is the fleet that the cluster stores now. The result shows the user what `kubectl apply` with these
     `flags` would store or refuse.
     """
-    found = Preview()
     stored = stored_objects(old)
-    ours = filter(_is_ours, documents)
-    due = (it for it in ours if None in scopes or it.body["metadata"]["namespace"] in scopes)
-    unsupported = "a sandbox has no dry run" if await sandbox_time(gateway) else ""
+    ours = filter(_is_machine_or_provider, documents)
+    remaining = (each for each in ours if None in scopes or each.body["metadata"]["namespace"] in scopes)
+    in_sandbox = await sandbox_time(gateway) is not None
+    previewer = _Previewer(gateway=gateway, flags=flags, stored=stored, in_sandbox=in_sandbox)
+
+    async def worker() -> None:
+        """Preview documents from the iterator that all workers share."""
+        for document in remaining:
+            if why_uncertain := await previewer.add(document):
+                previewer.preview.guessed.setdefault(why_uncertain, []).append(object_label(document.body))
+
+    await asyncio.gather(*(worker() for _ in range(IN_FLIGHT)))
+    return previewer.preview
+
+
+class _Permission(NamedTuple):
+    """The permission that a dry run needs: to create or to patch a kind in a namespace."""
+
+    kind: str
+    namespace: str
+    creates: bool
+
+
+@attrs.define(kw_only=True)
+class _Previewer:
+    """Sends the dry runs of one apply, and collects their results in `preview`."""
+
+    _gateway: Gateway
+    _flags: ApplyFlags
+    _stored: Mapping[str, Callable[[], Mapping[str, Any]]]
+    _in_sandbox: bool
     # One missing permission must not cause a refused request for each machine of a large fleet.
-    forbidden: dict[object, str] = {}
+    _denials: dict[_Permission, str] = attrs.field(init=False, factory=dict)
+    preview: Preview = attrs.field(init=False, factory=Preview)
 
-    async def ask(document: Document) -> str:
-        """Record the dry run of one document. Return why its result is uncertain; else an empty text.
+    async def add(self, document: Document) -> str:
+        """Add the dry run of a document to `preview`. Return why its result is uncertain; else "".
 
-        Skip a document that a client-side apply would not change. Put the server's result into
-        `found.answers`, and its refusal into `found.refused`. `found.unrecorded` gets the document if the
-        stored object has no last-applied annotation, because a client-side apply then removes no field.
+        Skip a document that a client-side apply would not change.
         """
         label = object_label(document.body)
         manifest = as_manifest(document.body)
-        before = stored[label]() if label in stored else None
-        last = before and last_applied(before)
-        if before is not None and not flags.server_side:
-            found.unrecorded += [document] if last is None else []
-            if not changes(before, apply_patch(last, manifest)):
+        current = self._stored[label]() if label in self._stored else None
+        last = None if current is None else last_applied(current)
+        if current is not None and not self._flags.server_side:
+            # Without a last-applied annotation, a client-side apply removes no field.
+            if last is None:
+                self.preview.unrecorded.append(document)
+            if not changes(current, apply_patch(last, manifest)):
                 return ""
-        right = (manifest["kind"], manifest["metadata"]["namespace"], before is None)
-        if why := unsupported or forbidden.get(right):
-            return why
+        permission = _Permission(manifest["kind"], manifest["metadata"]["namespace"], creates=current is None)
+        if self._in_sandbox:
+            return "a sandbox has no dry run"
+        if permission in self._denials:
+            return self._denials[permission]
         try:
-            response = await _dry_run(gateway, manifest, last, flags, exists=before is not None)
+            response = await _dry_run(self._gateway, manifest, last, self._flags, exists=current is not None)
         except (ApiError, KindNotServed) as error:
-            if isinstance(error, Forbidden) and _BY_RBAC.search(error.message):
-                return forbidden.setdefault(right, f"you may not send a dry run; {error.advice()}")
-            if not (refusal := _refusal(error)):
-                return f"the dry run failed: {getattr(error, 'message', error)}"
-            found.refused.append(document.origin.problem(label, InvalidSpec("", None, refusal)))
-            return ""
-        result = after_takeover(response, last, manifest) if flags.server_side else response
-        found.answers[label] = as_manifest(result)
+            return self._add_failure(document, permission, error)
+        result = after_takeover(response, last, manifest) if self._flags.server_side else response
+        self.preview.answers[label] = as_manifest(result)
         return _TAKEOVER if result.get("spec") != response.get("spec") else ""
 
-    async def work() -> None:
-        """Run one of the parallel workers that share the iterator `due`, and note each uncertain result."""
-        for document in due:
-            if why := await ask(document):
-                found.guessed.setdefault(why, []).append(object_label(document.body))
+    def _add_failure(
+        self, document: Document, permission: _Permission, error: ApiError | KindNotServed
+    ) -> str:
+        """Record a failed dry run. Return why the result is uncertain; "" if the apply would fail, too."""
+        if isinstance(error, Forbidden) and _RBAC_DENIAL.search(error.message):
+            return self._denials.setdefault(permission, f"you may not send a dry run; {error.advice()}")
+        refusal = _refusal(error)
+        if not refusal:
+            return f"the dry run failed: {getattr(error, 'message', error)}"
+        label = object_label(document.body)
+        self.preview.refused.append(document.origin.problem(label, InvalidSpec("", None, refusal)))
+        return ""
 
-    await asyncio.gather(*(work() for _ in range(IN_FLIGHT)))
-    return found
 
-
-def _is_ours(document: Document) -> bool:
+def _is_machine_or_provider(document: Document) -> bool:
     """Return whether a document names a machine or a provider. `Fleet` reports those without a name."""
     body = document.body
-    meta = document.body.get("metadata")
-    return (
-        str(body.get("apiVersion")).partition("/")[0] in (MACHINE_GROUP, PROVIDER_GROUP)
-        and isinstance(meta, Mapping)
-        and all(isinstance(it, str) and it for it in (body.get("kind"), meta.get("name"), meta["namespace"]))
-    )
+    meta = body.get("metadata")
+    group, _, _ = str(body.get("apiVersion")).partition("/")
+    if group not in (MACHINE_GROUP, PROVIDER_GROUP) or not isinstance(meta, Mapping):
+        return False
+    names = (body.get("kind"), meta.get("name"), meta["namespace"])
+    return all(isinstance(name, str) and name for name in names)
 
 
 async def _dry_run(

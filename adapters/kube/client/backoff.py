@@ -57,9 +57,11 @@ def before_retry(
         random: the random generator for the jitter.
         urgent: whether a person may be waiting.
     """
-    if tries >= (_URGENT_TRIES if urgent else _TRIES) or not isinstance(error, Throttled | Unavailable):
+    max_tries = _URGENT_TRIES if urgent else _TRIES
+    if tries >= max_tries or not isinstance(error, Throttled | Unavailable):
         return None
     delay = REQUEST.delay(tries, random)
     if error.retry_after is not None:
         delay += error.retry_after
-    return delay if elapsed + delay <= (URGENT.most if urgent else _RETRY_TIMEOUT) else None
+    max_seconds = URGENT.most if urgent else _RETRY_TIMEOUT
+    return delay if elapsed + delay <= max_seconds else None

@@ -12,12 +12,12 @@ TRIES: Final = 10
 
 
 async def despite_conflicts(
-    client: Operations, resource: Resource, found: Object, change: Callable[[Object], Awaitable[T]]
+    client: Operations, resource: Resource, body: Object, change: Callable[[Object], Awaitable[T]]
 ) -> T:
-    """Return `change(found)`. After a Conflict, try again with a new read; the last of `TRIES` raises it."""
+    """Return `change(body)`. After a Conflict, try again with a new read; the last of `TRIES` raises it."""
     for _ in range(TRIES - 1):
         try:
-            return await change(found)
+            return await change(body)
         except Conflict:
-            found = await client.get(resource, found["metadata"].get("namespace"), found["metadata"]["name"])
-    return await change(found)
+            body = await client.get(resource, body["metadata"].get("namespace"), body["metadata"]["name"])
+    return await change(body)

@@ -28,7 +28,7 @@ _LOG: Final = logging.getLogger(__name__)
 
 _CHECK_INTERVAL: Final = 10.0
 """Seconds between checks of the kubeconfig's files. Certificates are renewed long before they expire."""
-_REREAD: Final = 10.0
+_REREAD_SECONDS: Final = 10.0
 """Seconds until a token file is read again; the kubelet replaces it long before the old token expires."""
 
 
@@ -37,7 +37,7 @@ class Token:
 
     def __init__(self, text: str | None = None) -> None:
         """Keep a bearer token; None for no token. Raise ValueError if a header cannot contain it."""
-        self._text = _one_word(text) if text is not None else None
+        self._text = _valid_token(text) if text is not None else None
 
     def current(self) -> str | None:
         """The token to send."""
@@ -62,7 +62,7 @@ class TokenFile(Token):
 
     def current(self) -> str | None:
         """The token in the file, read at most 10 s ago."""
-        if time.monotonic() - self._read_at >= _REREAD:
+        if time.monotonic() - self._read_at >= _REREAD_SECONDS:
             self._read()
         return self._text
 
@@ -75,7 +75,7 @@ class TokenFile(Token):
         """Load the bearer token from its file. If that fails, warn and keep the previous token."""
         # The file is small and in memory: reading it takes less time than starting a thread.
         try:
-            self._text = _one_word(self._path.read_text())
+            self._text = _valid_token(self._path.read_text())
         except (OSError, ValueError) as error:
             _LOG.warning("token file %s cannot be read; keeping the previous token: %s", self._path, error)
         self._read_at = time.monotonic()
@@ -101,7 +101,7 @@ class PluginToken(Token):
             return self._text
 
 
-def _one_word(text: str) -> str:
+def _valid_token(text: str) -> str:
     """Return the token without the newline at its end; raise ValueError if a header cannot contain it."""
     word = text.strip()
     if not word or not is_one_word(word):
@@ -130,7 +130,7 @@ class Credentials:
         self._issued = issued
         self.token = Token(context.token or None)
         if (plugin := context.plugin) is not None:
-            self.token = PluginToken(context.token or None, lambda: self._run_again(plugin))
+            self.token = PluginToken(context.token or None, lambda: self._rerun_plugin(plugin))
         elif context.token_file is not None:
             self.token = TokenFile(context.token_file, context.token)
 
@@ -141,10 +141,10 @@ class Credentials:
         Raises:
             NoCluster: the plugin fails, or a certificate or key cannot be used.
         """
-        issued = await _run(context.plugin) if context.plugin is not None else None
+        issued = await _run_plugin(context.plugin) if context.plugin is not None else None
         if issued is not None:
             context = context.with_issued(issued)
-        return cls(context, tls=await _tls(context), issued=issued)
+        return cls(context, tls=await _ssl_argument(context), issued=issued)
 
     def outdated(self) -> bool:
         """Return whether the credentials have to be loaded again, which needs a new connection.
@@ -152,20 +152,21 @@ class Credentials:
         That is so if the kubeconfig or a certificate file has changed, or if the exec plugin's last output
         has expired or has another client certificate.
         """
-        if (issued := self._issued) is not None:
+        issued = self._issued
+        if issued is not None:
             expired = issued.expires is not None and issued.expires <= datetime.now(UTC)
             if expired or issued.certificate != self.context.certificate.content:
                 return True
         # A new token needs no new connection.
         return self.context.files.changed(but=self.context.token_file)
 
-    async def _run_again(self, plugin: Plugin) -> str | None:
+    async def _rerun_plugin(self, plugin: Plugin) -> str | None:
         """Run the exec plugin after a 401, and return its new token; the previous one if the plugin fails.
 
         The output is kept, so that `outdated` notices its expiry or a new client certificate.
         """
         try:
-            self._issued = await _run(plugin)
+            self._issued = await _run_plugin(plugin)
         except NoCluster as error:
             _LOG.warning("the kubeconfig's exec plugin failed; keeping the previous credentials: %s", error)
             return self.token.current()
@@ -188,11 +189,11 @@ class NewestCredentials:
         self.current = first
         self._reload = reload
         self._reloading = asyncio.Lock()
-        self._check_at = time.monotonic() + _CHECK_INTERVAL
+        self._next_check_at = time.monotonic() + _CHECK_INTERVAL
 
     def check_at_next_request(self) -> None:
         """Check the files at the next request: the server has refused the credentials."""
-        self._check_at = 0.0
+        self._next_check_at = 0.0
 
     async def checked(self) -> Credentials:
         """Return the credentials for the next request: new ones if their files have changed.
@@ -200,12 +201,12 @@ class NewestCredentials:
         The files are checked only every few seconds, and after a 401. If the new credentials cannot be used,
         keep the previous ones.
         """
-        if self._reload is None or time.monotonic() < self._check_at:
+        if self._reload is None or time.monotonic() < self._next_check_at:
             return self.current
         async with self._reloading:
-            if time.monotonic() < self._check_at:
+            if time.monotonic() < self._next_check_at:
                 return self.current
-            self._check_at = time.monotonic() + _CHECK_INTERVAL
+            self._next_check_at = time.monotonic() + _CHECK_INTERVAL
             if self.current.outdated():
                 try:
                     self.current = await self._reload()
@@ -217,7 +218,7 @@ class NewestCredentials:
         return self.current
 
 
-async def _run(plugin: Plugin) -> Issued:
+async def _run_plugin(plugin: Plugin) -> Issued:
     """Run a kubeconfig's exec plugin, and return the credentials that it prints.
 
     The plugin gets our standard error, and has no time limit: a person may be logging in. Cancelling this
@@ -244,7 +245,7 @@ async def _run(plugin: Plugin) -> Issued:
     return plugin.issued(await process.wait(), output)
 
 
-async def _tls(context: Context) -> ssl.SSLContext | bool:
+async def _ssl_argument(context: Context) -> ssl.SSLContext | bool:
     """Return aiohttp's `ssl` argument for the authority and client certificate of a kubeconfig context.
 
     The library kr8s builds it from a minimal kubeconfig. Raise NoCluster if a certificate or key cannot be

@@ -6,7 +6,7 @@ served kind is cached until a 404 for it (`forget`). A missing kind is looked up
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import Any
+from typing import Any, NamedTuple
 
 import attrs
 
@@ -14,16 +14,23 @@ from fivespot.adapters.kube.client.errors import KindNotServed, NotFound
 from fivespot.adapters.kube.client.resources import Object, Resource, group_path, group_version_path
 
 NEGATIVE_SECONDS = 30.0
-_MANY = 512
+_PRUNE_ABOVE = 512
 """Above so many cached kinds, expired ones are removed: users' objects may name countless missing kinds."""
 
-_Wanted = tuple[str, str, str | None]
+
+class _Lookup(NamedTuple):
+    group: str
+    kind: str
+    version: str | None
 
 
 @attrs.frozen
-class _Found:
+class _CacheEntry:
     resource: Resource | None
-    until: float
+    expires_at: float
+
+    def is_stale(self, now: float, *, urgent: bool) -> bool:
+        return now >= self.expires_at or (urgent and self.resource is None)
 
 
 class Resolver:
@@ -42,9 +49,9 @@ class Resolver:
         """
         self._read = read
         self._monotonic = monotonic
-        self._known: dict[_Wanted, _Found] = {}
+        self._known: dict[_Lookup, _CacheEntry] = {}
         # At the start, many machines need the same kind at once. With a lock, only one asks the server.
-        self._asking: dict[_Wanted, asyncio.Lock] = {}
+        self._asking: dict[_Lookup, asyncio.Lock] = {}
 
     async def resolve(
         self, group: str, kind: str, version: str | None = None, *, urgent: bool = False
@@ -57,46 +64,47 @@ class Resolver:
             KindNotServed: no version of the group has the kind.
             ApiError: the request failed. The kind may or may not exist.
         """
-        wanted = (group, kind, version)
-        async with self._asking.setdefault(wanted, asyncio.Lock()):
-            entry = self._known.get(wanted)
-            if entry is None or self._monotonic() >= entry.until or (urgent and entry.resource is None):
-                entry = self._remember(wanted, await self._find(group, kind, version))
+        lookup = _Lookup(group, kind, version)
+        async with self._asking.setdefault(lookup, asyncio.Lock()):
+            entry = self._known.get(lookup)
+            if entry is None or entry.is_stale(self._monotonic(), urgent=urgent):
+                entry = self._cache(lookup, await self._find(group, kind, version))
         if entry.resource is None:
             raise KindNotServed(group, kind)
         return entry.resource
 
     def forget(self, resource: Resource) -> None:
         """Remove a kind from the cache, in all versions, because the server has answered 404 for its path."""
-        for wanted in [key for key in self._known if key[:2] == (resource.group, resource.kind)]:
-            del self._known[wanted]
+        for lookup in list(self._known):
+            if lookup.group == resource.group and lookup.kind == resource.kind:
+                del self._known[lookup]
 
-    def _remember(self, wanted: _Wanted, resource: Resource | None) -> _Found:
+    def _cache(self, lookup: _Lookup, resource: Resource | None) -> _CacheEntry:
         """Cache the result of a lookup. It expires if the kind or the requested version was not found."""
-        version = wanted[2]
         # If only another version is served, look again soon: the requested version may be added.
-        stays = resource is not None and version in (None, resource.version)
-        entry = _Found(resource, float("inf") if stays else self._monotonic() + NEGATIVE_SECONDS)
-        self._known[wanted] = entry
-        if len(self._known) > _MANY:
+        is_exact = resource is not None and lookup.version in (None, resource.version)
+        expires_at = float("inf") if is_exact else self._monotonic() + NEGATIVE_SECONDS
+        entry = _CacheEntry(resource, expires_at)
+        self._known[lookup] = entry
+        if len(self._known) > _PRUNE_ABOVE:
             self._prune()
         return entry
 
     def _prune(self) -> None:
         """Drop expired cache entries and unused locks: users' objects may name countless missing kinds."""
         now = self._monotonic()
-        self._known = {wanted: entry for wanted, entry in self._known.items() if now < entry.until}
-        self._asking = {wanted: lock for wanted, lock in self._asking.items() if lock.locked()}
+        self._known = {lookup: entry for lookup, entry in self._known.items() if now < entry.expires_at}
+        self._asking = {lookup: lock for lookup, lock in self._asking.items() if lock.locked()}
 
     async def _find(self, group: str, kind: str, version: str | None) -> Resource | None:
         """Look up a kind by discovery: in `version` first, then in the group's other versions.
 
         Return None if no version has the kind.
         """
-        if version is not None and (resource := await self._in_version(group, version, kind)):
+        if version is not None and (resource := await self._find_in_version(group, version, kind)):
             return resource
         for served in await self._versions(group):
-            if served != version and (resource := await self._in_version(group, served, kind)):
+            if served != version and (resource := await self._find_in_version(group, served, kind)):
                 return resource
         return None
 
@@ -107,7 +115,7 @@ class Resolver:
         except NotFound:
             return []
 
-    async def _in_version(self, group: str, version: str, kind: str) -> Resource | None:
+    async def _find_in_version(self, group: str, version: str, kind: str) -> Resource | None:
         """Look up a kind in one group version by discovery; None if that version does not serve it."""
         try:
             return resource_of(await self._read(group_version_path(group, version)), group, version, kind)
@@ -117,9 +125,10 @@ class Resolver:
 
 def versions_of(document: Object) -> list[str]:
     """Return the versions in an APIGroup, or in the core group's APIVersions, the preferred one first."""
-    preferred = _mapping(document.get("preferredVersion")).get("version")
+    preferred = _dict_or_empty(document.get("preferredVersion")).get("version")
     listed = [
-        v if isinstance(v, str) else _mapping(v).get("version") for v in _list(document.get("versions"))
+        entry if isinstance(entry, str) else _dict_or_empty(entry).get("version")
+        for entry in _list_or_empty(document.get("versions"))
     ]
     names = [name for name in (preferred, *listed) if isinstance(name, str) and name]
     return list(dict.fromkeys(names))
@@ -127,16 +136,16 @@ def versions_of(document: Object) -> list[str]:
 
 def resource_of(document: Object, group: str, version: str, kind: str) -> Resource | None:
     """Return the resource of `kind` in an APIResourceList, or None. Skip sub-resources (`pods/eviction`)."""
-    for entry in map(_mapping, _list(document.get("resources"))):
+    for entry in map(_dict_or_empty, _list_or_empty(document.get("resources"))):
         name = entry.get("name")
         if entry.get("kind") == kind and isinstance(name, str) and name and "/" not in name:
             return Resource(group, version, name, kind, namespaced=bool(entry.get("namespaced")))
     return None
 
 
-def _mapping(value: object) -> dict[str, Any]:
+def _dict_or_empty(value: object) -> dict[str, Any]:
     return value if isinstance(value, dict) else {}
 
 
-def _list(value: object) -> list[Any]:
+def _list_or_empty(value: object) -> list[Any]:
     return value if isinstance(value, list) else []

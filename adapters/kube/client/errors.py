@@ -18,7 +18,7 @@ T = TypeVar("T")
 BUDGET: str = "DisruptionBudget"
 """The cause of a refused eviction: a PodDisruptionBudget, not the server's load."""
 
-_SHOWN = 600
+_MAX_MESSAGE_LENGTH = 600
 """The most characters of the server's message that ours repeats."""
 
 
@@ -45,7 +45,8 @@ class ApiRequest:
 
     def __str__(self) -> str:
         target = "/".join(part for part in (self.namespace, self.name) if part)
-        return f"{self.verb} {self.resource}{f' {target}' if target else ''}"
+        action = f"{self.verb} {self.resource}"
+        return f"{action} {target}" if target else action
 
 
 class ApiError(RequestFailed):
@@ -99,11 +100,16 @@ class ApiError(RequestFailed):
 
     def __str__(self) -> str:
         """Return one message for people: the request, the server's shortened text, the code, the remedy."""
-        said = self.message.strip() or self.reason or "no explanation"
-        said = said if len(said) <= _SHOWN else f"{said[:_SHOWN]}..."
-        code = f" ({self.status} {self.reason}".rstrip() + ")" if self.status else ""
-        advice = self.advice()
-        return f"{self.request}: {said}{code}{f'; {advice}' if advice else ''}"
+        explanation = self.message.strip() or self.reason or "no explanation"
+        if len(explanation) > _MAX_MESSAGE_LENGTH:
+            explanation = f"{explanation[:_MAX_MESSAGE_LENGTH]}..."
+        text = f"{self.request}: {explanation}"
+        if self.status:
+            code_and_reason = f"{self.status} {self.reason}".rstrip()
+            text += f" ({code_and_reason})"
+        if advice := self.advice():
+            text += f"; {advice}"
+        return text
 
 
 class NotFound(ApiError):  # noqa: N818 - the server's own word, as are the names below
@@ -265,23 +271,22 @@ def error_of(
     """
     status = body if isinstance(body, Mapping) and body.get("kind") == "Status" else {}
     reason = str(status.get("reason") or "")
-    about = status.get("details")
-    details: Mapping[str, Any] = about if isinstance(about, Mapping) else {}
-    message = str(status.get("message") or "") or (body if isinstance(body, str) else "")
-    kind = (
-        _BY_REASON.get(reason) or _BY_CODE.get(code) or (Unavailable if code >= _SERVER_ERROR else ApiError)
-    )
-    return kind(
+    raw_details = status.get("details")
+    details: Mapping[str, Any] = raw_details if isinstance(raw_details, Mapping) else {}
+    message = body if isinstance(body, str) else str(status.get("message") or "")
+    fallback = Unavailable if code >= _SERVER_ERROR else ApiError
+    error_class = _BY_REASON.get(reason) or _BY_CODE.get(code) or fallback
+    return error_class(
         request,
         status=code,
         reason=reason,
         message=message,
         details=details,
-        retry_after=_seconds(retry_after) or _seconds(details.get("retryAfterSeconds")),
+        retry_after=_retry_seconds(retry_after) or _retry_seconds(details.get("retryAfterSeconds")),
     )
 
 
-def _seconds(value: object) -> float | None:
+def _retry_seconds(value: object) -> float | None:
     """Parse a Retry-After value. Return its seconds if it is a positive number, else None.
 
     The header may also be an HTTP date, but no API server sends one.

@@ -49,7 +49,7 @@ async def require_response(gateway: Gateway) -> None:
 async def read_all_machines(gateway: Gateway, fields: str | None = None) -> list[Object] | None:
     """Return the machines of all namespaces; None if the user may not list them."""
     try:
-        return await _stored(gateway, MACHINES, None, fields)
+        return await _list_without_status(gateway, MACHINES, None, fields)
     except Forbidden:
         return None
 
@@ -61,17 +61,17 @@ async def read_namespace(gateway: Gateway, namespace: str, providers: Sequence[M
     these kinds, the composite providers, and providers of other kinds with the first one's name. It raises
     the same errors as `read_existing`.
     """
-    here = await _stored(gateway, MACHINES, namespace)
+    objects = await _list_without_status(gateway, MACHINES, namespace)
     kinds = {each["kind"]: kind_of(each["apiVersion"], each["kind"]) for each in providers}
-    for name, ours in kinds.items():
+    for name, own_kind in kinds.items():
         with contextlib.suppress(KindNotServed):
-            resource = resource_of(ours) if ours else await gateway.resolve(PROVIDER_GROUP, name)
-            here += await _stored(gateway, resource, namespace)
+            resource = resource_of(own_kind) if own_kind else await gateway.resolve(PROVIDER_GROUP, name)
+            objects += await _list_without_status(gateway, resource, namespace)
     if COMPOSITE.name not in kinds:
         with contextlib.suppress(Forbidden):  # No composite is printed, so none is replaced.
-            here += await _stored(gateway, resource_of(COMPOSITE), namespace)
+            objects += await _list_without_status(gateway, resource_of(COMPOSITE), namespace)
     namesakes = await read_namesakes(gateway, namespace, providers)
-    return here + [each for each in namesakes if each["kind"] not in (*kinds, COMPOSITE.name)]
+    return objects + [each for each in namesakes if each["kind"] not in (*kinds, COMPOSITE.name)]
 
 
 async def read_namesakes(gateway: Gateway, namespace: str, providers: Sequence[Manifest]) -> list[Object]:
@@ -82,12 +82,15 @@ async def read_namesakes(gateway: Gateway, namespace: str, providers: Sequence[M
     `providers` are the manifests that `5spot init` prints. The result tells `init` whether a schedule of that
     name exists already, perhaps as another kind.
     """
-    found = []
-    for provider in providers[:1]:
-        for kind in (each for each in KINDS if each is not SCHEDULED_MACHINE):
+    if not providers:
+        return []
+    name = providers[0]["metadata"]["name"]
+    namesakes = []
+    for kind in KINDS:
+        if kind is not SCHEDULED_MACHINE:
             with contextlib.suppress(NotFound, Forbidden):
-                found.append(await gateway.get(resource_of(kind), namespace, provider["metadata"]["name"]))
-    return found
+                namesakes.append(await gateway.get(resource_of(kind), namespace, name))
+    return namesakes
 
 
 async def read_nodes(gateway: Gateway) -> dict[str, Object]:
@@ -98,7 +101,8 @@ async def read_nodes(gateway: Gateway) -> dict[str, Object]:
 async def read_pods(gateway: Gateway, nodes: Sequence[NodeView]) -> dict[str, list[PodView] | None]:
     """Return the pods on the first `_NODES_WITH_PODS` open Nodes, by Node name; None where a list fails."""
     pods: dict[str, list[PodView] | None] = {}
-    for node in [it for it in nodes if not is_closed(it)][:_NODES_WITH_PODS]:
+    open_nodes = [node for node in nodes if not is_closed(node)]
+    for node in open_nodes[:_NODES_WITH_PODS]:
         try:
             listed = await gateway.list(PODS, field_selector=f"spec.nodeName={node.name}")
         except ApiError:
@@ -108,7 +112,7 @@ async def read_pods(gateway: Gateway, nodes: Sequence[NodeView]) -> dict[str, li
     return pods
 
 
-async def _stored(
+async def _list_without_status(
     gateway: Gateway, resource: Resource, namespace: str | None, fields: str | None = None
 ) -> list[Object]:
     """List the objects of a resource, without their status; none if its CRD is not installed.
@@ -118,7 +122,7 @@ async def _stored(
     for _ in range(int(_SERVED_SECONDS / _POLL_SECONDS)):
         with contextlib.suppress(NotFound):
             listed = await gateway.list(resource, namespace, field_selector=fields)
-            return [{key: it for key, it in each.items() if key != "status"} for each in listed.each()]
+            return [_without_status(body) for body in listed.each()]
         try:
             await gateway.get(CRDS, None, resource.label)
         except (NotFound, Forbidden):
@@ -128,3 +132,7 @@ async def _stored(
         f"the cluster has the CRD {resource.label}, but does not serve its version {resource.version} after "
         f"{_SERVED_SECONDS} s; see `kubectl describe crd {resource.label}`"
     )
+
+
+def _without_status(body: Object) -> Object:
+    return {key: value for key, value in body.items() if key != "status"}

@@ -43,10 +43,10 @@ async def read_fleet(
     `allowed` has the API groups of the objects that a machine's spec may embed.
     """
     fleet = await read_machines(gateway, selection, allowed)
-    named = {machine.view.metadata.namespace for machine in fleet.machines}
-    return await with_providers(
-        gateway, fleet, named if selection.names else [selection.scope(gateway.namespace)]
-    )
+    if not selection.names:
+        return await with_providers(gateway, fleet, [selection.scope(gateway.namespace)])
+    namespaces = {machine.view.metadata.namespace for machine in fleet.machines}
+    return await with_providers(gateway, fleet, namespaces)
 
 
 async def read_machines(
@@ -68,18 +68,23 @@ async def read_machines(
     """
     keys = selection.full_names(gateway.namespace)
     if keys and all("/" in key for key in keys):
-        fleet = _machines([await _get(gateway, key, by_patch=by_patch) for key in keys], allowed, seen)
+        fleet = _decode_machines(
+            [await _get_machine(gateway, key, by_patch=by_patch) for key in keys], allowed, seen
+        )
         return Selection(selector=selection.selector).of(fleet)
     listed = await gateway.list(MACHINES, selection.scope(gateway.namespace), selection.selector)
-    fleet = _machines(listed.each(), allowed, seen)
-    named = {machine.key: machine for machine in (one_called(fleet, key) for key in keys)}
-    return Fleet(machines=tuple(named.values())) if keys else fleet
+    fleet = _decode_machines(listed.each(), allowed, seen)
+    if not keys:
+        return fleet
+    named = [one_called(fleet, key) for key in keys]
+    distinct = {machine.key: machine for machine in named}
+    return Fleet(machines=tuple(distinct.values()))
 
 
 async def read_other_machines(gateway: Gateway, namespaces: Iterable[str], allowed: AllowedGroups) -> Fleet:
     """Return the machines of all namespaces but these. Raise ApiError if the request fails."""
     others = ",".join(f"metadata.namespace!={each}" for each in namespaces)
-    return _machines((await gateway.list(MACHINES, field_selector=others)).each(), allowed)
+    return _decode_machines((await gateway.list(MACHINES, field_selector=others)).each(), allowed)
 
 
 async def with_providers(gateway: Gateway, fleet: Fleet, namespaces: Iterable[str | None]) -> Fleet:
@@ -91,18 +96,16 @@ async def with_providers(gateway: Gateway, fleet: Fleet, namespaces: Iterable[st
     providers: list[Provider] = []
     problems = list(fleet.problems)
     for namespace in namespaces:
-        listed = await _list_kinds(gateway, BY_KIND, namespace)
-        used = _used_kinds(
-            [one for one in fleet.machines if namespace in (None, one.view.metadata.namespace)],
-            listed[COMPOSITE.name],
-        )
-        listed |= await _list_kinds(gateway, sorted(used - set(listed)), namespace)
-        for kind, found in listed.items():
-            if not isinstance(found, Forbidden):
-                providers += found
-            elif kind in used:
+        by_kind = await _list_providers(gateway, BY_KIND, namespace)
+        machines = [each for each in fleet.machines if namespace in (None, each.view.metadata.namespace)]
+        used_kinds = _used_kinds(machines, by_kind[COMPOSITE.name])
+        by_kind |= await _list_providers(gateway, sorted(used_kinds - set(by_kind)), namespace)
+        for kind, result in by_kind.items():
+            if not isinstance(result, Forbidden):
+                providers += result
+            elif kind in used_kinds:
                 problems.append(
-                    Problem(file="", line=0, object=kind, field="", value=None, remedy=str(found))
+                    Problem(file="", line=0, object=kind, field="", value=None, remedy=str(result))
                 )
     return attrs.evolve(fleet, providers=tuple(providers), problems=tuple(problems))
 
@@ -125,19 +128,17 @@ async def patch_machine(
     meta = machine.metadata
     patch = patch or change.patch
     if needs_ownership(stored, change):
-        named = {"metadata": {"namespace": meta.namespace, "name": meta.name, "uid": meta.uid}}
-        await gateway.own_fields(MACHINES, merged(change.patch, named), change.manager)
+        identity = {"metadata": {"namespace": meta.namespace, "name": meta.name, "uid": meta.uid}}
+        await gateway.own_fields(MACHINES, merged(change.patch, identity), change.manager)
     if evidence := evidence_annotation(stored, change):
-        patch = {
-            **patch,
-            "metadata": {"annotations": {**part(part(patch, "metadata"), "annotations"), **evidence}},
-        }
+        annotations = part(part(patch, "metadata"), "annotations")
+        patch = {**patch, "metadata": {"annotations": {**annotations, **evidence}}}
     return read_machine(
         await gateway.merge_patch(MACHINES, meta.namespace, meta.name, patch, field_manager=change.manager)
     )
 
 
-async def _get(gateway: Gateway, key: str, *, by_patch: bool) -> Object:
+async def _get_machine(gateway: Gateway, key: str, *, by_patch: bool) -> Object:
     """Read the ScheduledMachine `namespace/name`. Raise UnknownMachine if it does not exist.
 
     `by_patch` reads it with an empty patch, for users whose only permission is to patch it.
@@ -154,7 +155,7 @@ async def _get(gateway: Gateway, key: str, *, by_patch: bool) -> Object:
         raise UnknownMachine(message) from error
 
 
-def _machines(
+def _decode_machines(
     documents: Iterable[Object], allowed: AllowedGroups, seen: Callable[[Object], None] | None = None
 ) -> Fleet:
     """Decode ScheduledMachines into a Fleet. An object that cannot be decoded becomes a problem in it.
@@ -186,16 +187,18 @@ def _used_kinds(machines: list[Machine], composites: list[Provider] | Forbidden)
     """
     unvisited = {} if isinstance(composites, Forbidden) else {one.key: one for one in composites}
     kinds = set()
-    due = [key for machine in machines if (key := machine.provider_key)]
-    while due:
-        key = due.pop()
-        kinds.add(key[0])
-        if (composite := unvisited.pop(key, None)) is not None:
-            due += [(member.kind, key[1], member.name) for member in answering(composite).references]
+    to_visit = [key for machine in machines if (key := machine.provider_key)]
+    while to_visit:
+        key = to_visit.pop()
+        kind, namespace, _ = key
+        kinds.add(kind)
+        composite = unvisited.pop(key, None)
+        if composite is not None:
+            to_visit += [(member.kind, namespace, member.name) for member in answering(composite).references]
     return kinds
 
 
-async def _list_kinds(
+async def _list_providers(
     gateway: Gateway, kinds: Iterable[str], namespace: str | None
 ) -> dict[str, list[Provider] | Forbidden]:
     """Return the providers of each kind; the error instead, for a kind that the user may not list."""

@@ -63,27 +63,27 @@ class Frames:
 
     def __init__(self, bound: int = FRAME_BYTES) -> None:
         """Start with an empty buffer for a watch stream. `bound` limits an unfinished line, in bytes."""
-        self._bound = bound
+        self._max_line_bytes = bound
         self._pieces: list[bytes] = []
-        self._held = 0
+        self._buffered_bytes = 0
 
     def feed(self, chunk: bytes) -> list[bytes]:
         """Return the non-empty lines that `chunk` completes. Raise BadAnswer if a line is too long.
 
         The lines are returned without their line feeds.
         """
-        *whole, rest = chunk.split(b"\n")
-        if whole:
-            whole[0] = b"".join((*self._pieces, whole[0]))
+        *lines, unfinished = chunk.split(b"\n")
+        if lines:
+            lines[0] = b"".join((*self._pieces, lines[0]))
             self._pieces = []
-            self._held = 0
-        if rest:
+            self._buffered_bytes = 0
+        if unfinished:
             # Join the pieces only when the line is complete, because a large object arrives in many chunks.
-            self._pieces.append(rest)
-            self._held += len(rest)
-        if self._held > self._bound:
-            raise BadAnswer(f"a watch event longer than {self._bound} bytes")
-        return [line for line in whole if line.strip()]
+            self._pieces.append(unfinished)
+            self._buffered_bytes += len(unfinished)
+        if self._buffered_bytes > self._max_line_bytes:
+            raise BadAnswer(f"a watch event longer than {self._max_line_bytes} bytes")
+        return [line for line in lines if line.strip()]
 
 
 class _Frame(msgspec.Struct):
@@ -117,13 +117,13 @@ def decode_event(line: bytes) -> WatchEvent:
         frame = _FRAME.decode(line)
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
         raise BadAnswer(f"a watch event that cannot be read: {error}") from error
-    return WatchEvent(frame.type, _slim(frame.object))
+    return WatchEvent(frame.type, _trim_managed_fields(frame.object))
 
 
 def decode_object(body: bytes | msgspec.Raw) -> Object:
     """Decode a Kubernetes object, or any other JSON object. Raise BadAnswer if the body is not one."""
     try:
-        return _slim(_OBJECT.decode(body))
+        return _trim_managed_fields(_OBJECT.decode(body))
     except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
         raise BadAnswer(f"an answer that cannot be read: {error}") from error
 
@@ -145,7 +145,7 @@ def decode_page(body: bytes, resource: Resource) -> ListPage:
     return ListPage(page.items or [], resource, page.metadata.resource_version, page.metadata.more)
 
 
-def _slim(body: Object) -> Object:
+def _trim_managed_fields(body: Object) -> Object:
     """Remove managedFields from an object in place, because they are half of its size. Return the object.
 
     Three cases keep what decisions and commands need. An object with a reclaim request keeps all entries. A
@@ -153,11 +153,13 @@ def _slim(body: Object) -> Object:
     scheduler, keeps one entry that names this field.
     """
     metadata = body.get("metadata")
-    if isinstance(metadata, dict) and "managedFields" in metadata and not has_request(metadata):
-        if body.get("kind") == MACHINE_KIND and (of_users := edits(metadata)):
-            metadata["managedFields"] = of_users
-        elif body.get("kind", "Pod") == "Pod" and is_placed(metadata):  # the items of a list have no kind
-            metadata["managedFields"] = [{"fieldsV1": {"f:spec": {"f:nodeName": {}}}}]
-        else:
-            del metadata["managedFields"]
+    if not isinstance(metadata, dict) or "managedFields" not in metadata or has_request(metadata):
+        return body
+    kind = body.get("kind", "Pod")  # the items of a list have no kind
+    if kind == MACHINE_KIND and (user_entries := edits(metadata)):
+        metadata["managedFields"] = user_entries
+    elif kind == "Pod" and is_placed(metadata):
+        metadata["managedFields"] = [{"fieldsV1": {"f:spec": {"f:nodeName": {}}}}]
+    else:
+        del metadata["managedFields"]
     return body

@@ -98,7 +98,7 @@ class Gateway(Operations):
         """
         self.fence = fence
         self.answered = answered
-        self._heard_at = float("-inf")
+        self._last_data_at = float("-inf")
         self._credentials = credentials
         self._connection = _Connection(credentials.current, allow_local=allow_local)
         self._closed = False
@@ -109,8 +109,8 @@ class Gateway(Operations):
         shared: dict[str, Any] = {
             "bound": bound,
             "server": self.server,
-            "answered": self._report,
-            "heard": self._heard,
+            "answered": self._on_response,
+            "heard": self._on_data,
         }
         self.gate = UrgentGate()
         reserved = InFlight(RESERVED, slow_after)
@@ -155,12 +155,13 @@ class Gateway(Operations):
         pod = in_cluster(service_account)
         first = find_context(path, ContextChoice(context, acting_as, groups), pod)
         # `kubectl config use-context` must not lead a running command to another cluster.
-        same = ContextChoice(first.name, acting_as, groups)
+        pinned_choice = ContextChoice(first.name, acting_as, groups)
 
         async def reload() -> Credentials:
             """Load the credentials of the first context again, from the pod's files or the kubeconfig."""
-            chosen = pod_context(pod, same) if pod and not first.name else find_context(path, same, None)
-            return await Credentials.load(chosen)
+            if pod and not first.name:
+                return await Credentials.load(pod_context(pod, pinned_choice))
+            return await Credentials.load(find_context(path, pinned_choice, None))
 
         credentials = NewestCredentials(await Credentials.load(first), reload)
         return cls(credentials, in_flight=in_flight, bound=ANSWER_BYTES)
@@ -223,7 +224,7 @@ class Gateway(Operations):
     @property
     def silence(self) -> float:
         """Seconds since the last byte from the server; infinite before the first."""
-        return time.monotonic() - self._heard_at
+        return time.monotonic() - self._last_data_at
 
     def operations(self, *, urgent: bool) -> Operations:
         """Return the client to send requests with: for urgent work, one with its own limit on requests.
@@ -258,15 +259,15 @@ class Gateway(Operations):
         """
         return self.fence()
 
-    def _report(self, verb: str, code: int) -> None:
+    def _on_response(self, verb: str, code: int) -> None:
         """Pass a request's verb and HTTP code to the metrics. After a 401, look for renewed credentials."""
         if code == _UNAUTHORIZED:
             self._credentials.check_at_next_request()
         self.answered(verb, code)
 
-    def _heard(self) -> None:
+    def _on_data(self) -> None:
         """Record that the server has just sent data. The readiness check reads this as `silence`."""
-        self._heard_at = time.monotonic()
+        self._last_data_at = time.monotonic()
 
     @contextlib.asynccontextmanager
     async def _send(
@@ -283,7 +284,7 @@ class Gateway(Operations):
 
         Redirects are not followed.
         """
-        connection = await self._current()
+        connection = await self._current_connection()
         async with (
             connection.use() as session,
             session.request(
@@ -300,16 +301,16 @@ class Gateway(Operations):
         ):
             yield response
 
-    async def _current(self) -> "_Connection":
+    async def _current_connection(self) -> "_Connection":
         """Return the connection for the next request: a new one if the files of the credentials have changed.
 
         Requests and watches that are in flight continue on the old connection.
         """
         credentials = await self._credentials.checked()
-        before = self._connection
-        if credentials is not before.credentials and not self._closed:
-            self._connection = _Connection(credentials, allow_local=before.allow_local)
-            await before.retire()
+        previous = self._connection
+        if credentials is not previous.credentials and not self._closed:
+            self._connection = _Connection(credentials, allow_local=previous.allow_local)
+            await previous.retire()
         return self._connection
 
 
@@ -327,22 +328,25 @@ class _Connection:
         context = credentials.context
         self.base = context.server.rstrip("/")  # the server's own URL may have a path, too
         # With a proxy, this process connects only to the proxy. The operator chose it, so it may be local.
-        self._guarded = not allow_local and context.proxy is None
-        checks = [NameCheck()] if context.proxy and not allow_local else []
+        self._refuses_local = not allow_local and context.proxy is None
+        name_checks = [NameCheck()] if context.proxy and not allow_local else []
         self._sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
         socks = context.proxy if context.proxy and is_socks(context.proxy) else None
         self.http_proxy = None if socks else context.proxy
         # No limit: each watch keeps a connection, and `Transport` limits the requests.
         pool: dict[str, Any] = {"limit": 0, "keepalive_timeout": _KEEP_ALIVE}
+        connector: aiohttp.BaseConnector
+        if socks:
+            connector = SocksConnector(socks, tls=credentials.tls, **pool)
+        else:
+            connector = aiohttp.TCPConnector(ssl=credentials.tls, socket_factory=self._create_socket, **pool)
         self._session = aiohttp.ClientSession(
-            connector=SocksConnector(socks, tls=credentials.tls, **pool)
-            if socks
-            else aiohttp.TCPConnector(ssl=credentials.tls, socket_factory=self._socket, **pool),
+            connector=connector,
             headers=[("User-Agent", f"5spot/{VERSION}"), *context.headers],
             cookie_jar=aiohttp.DummyCookieJar(),
-            middlewares=(*checks, _Authorized(context.scheme, credentials.token)),
+            middlewares=(*name_checks, _Authorized(context.scheme, credentials.token)),
         )
-        self._uses = 0
+        self._requests_in_flight = 0
         self._retired = False
 
     @contextlib.asynccontextmanager
@@ -350,50 +354,50 @@ class _Connection:
         """Yield the session. `retire` does not close it before the block ends."""
         if self._session.closed:
             raise aiohttp.ClientConnectionError("the gateway is closed")
-        self._uses += 1
+        self._requests_in_flight += 1
         try:
             yield self._session
         finally:
-            self._uses -= 1
-            if self._retired and not self._uses:
+            self._requests_in_flight -= 1
+            if self._retired and not self._requests_in_flight:
                 await self.close()
 
     async def retire(self) -> None:
         """Close as soon as the session is not in use."""
         self._retired = True
-        if not self._uses:
+        if not self._requests_in_flight:
             await self.close()
 
     async def close(self) -> None:
         """Close now, without waiting for the server to end its TLS sessions."""
         await self._session.close()
         # After cancelling, asyncio waits up to 30 s for close_notify, which a frozen server never sends.
-        lingering = [opened for opened in self._sockets if opened.fileno() >= 0]
-        for opened in lingering:
+        lingering = [sock for sock in self._sockets if sock.fileno() >= 0]
+        for sock in lingering:
             with contextlib.suppress(OSError):
-                opened.shutdown(socket.SHUT_RDWR)
+                sock.shutdown(socket.SHUT_RDWR)
         for _ in range(_TURNS_TO_CLOSE):
-            if all(opened.fileno() < 0 for opened in lingering):
+            if all(sock.fileno() < 0 for sock in lingering):
                 return
             await asyncio.sleep(0)
 
-    def _socket(self, address: tuple[Any, ...]) -> socket.socket:
+    def _create_socket(self, address: tuple[Any, ...]) -> socket.socket:
         """Create a socket for aiohttp, with TCP keep-alive probes that detect a dead connection early.
 
         `address` is an entry from `getaddrinfo`. The socket is remembered, so that `close` can shut it down.
         Raise OSError if a tenant's server has a local address.
         """
-        family, kind, protocol, _, target = address
+        family, kind, protocol, _, host_and_port = address
         # The kubeconfig's check sees only the host name. Its addresses are known only after the DNS lookup.
-        if self._guarded:
-            refuse_local(str(target[0]))
-        opened = socket.socket(family, kind, protocol)
-        opened.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+        if self._refuses_local:
+            refuse_local(str(host_and_port[0]))
+        sock = socket.socket(family, kind, protocol)
+        sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
         for name, value in _TCP_PROBES.items():
             if hasattr(socket, name):
-                opened.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
-        self._sockets.add(opened)
-        return opened
+                sock.setsockopt(socket.IPPROTO_TCP, getattr(socket, name), value)
+        self._sockets.add(sock)
+        return sock
 
 
 class _Authorized:
@@ -416,14 +420,17 @@ class _Authorized:
         After a 401, renew the token, and repeat the request once if the token is new.
         """
         token = self._token.current()
-        response = await _once(request, handler, self._scheme, token)
-        if response.status != _UNAUTHORIZED or (renewed := await self._token.renewed(token)) == token:
+        response = await _send_without_retry(request, handler, self._scheme, token)
+        if response.status != _UNAUTHORIZED:
+            return response
+        renewed = await self._token.renewed(token)
+        if renewed == token:
             return response
         response.close()
-        return await _once(request, handler, self._scheme, renewed)
+        return await _send_without_retry(request, handler, self._scheme, renewed)
 
 
-async def _once(
+async def _send_without_retry(
     request: aiohttp.ClientRequest, handler: aiohttp.ClientHandlerType, scheme: str, token: str | None
 ) -> aiohttp.ClientResponse:
     """Send a request with this token, and keep aiohttp from repeating it if the connection drops.

@@ -26,8 +26,10 @@ async def hedged(attempt: Callable[[], Coroutine[Any, Any, T]]) -> T:
             first = tasks[0]
             latest = tasks[-1]
             await asyncio.wait({first, latest}, timeout=HEDGE_AFTER, return_when=asyncio.FIRST_COMPLETED)
-            if first.done() or latest.done():
-                return tasks.pop(0 if first.done() else -1).result()
+            if first.done():
+                return tasks.pop(0).result()
+            if latest.done():
+                return tasks.pop().result()
             if latest is not first:
                 latest.cancel()
             tasks.append(asyncio.create_task(attempt()))

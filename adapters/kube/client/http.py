@@ -4,6 +4,7 @@ This module knows no Kubernetes kinds. The gateway provides the function that se
 """
 
 import asyncio
+import functools
 from collections.abc import AsyncGenerator, AsyncIterator, Awaitable, Callable, Iterator, Mapping
 from contextlib import (
     AbstractAsyncContextManager,
@@ -32,15 +33,20 @@ SILENCE = 30.0
 DEADLINE = 60.0
 """Seconds for a whole request. The API server's own limit is 60, too."""
 
-_YIELD = 1.0
+_MAX_YIELD_SECONDS = 1.0
 """The most seconds that a request waits for urgent work, which may itself wait for a silent child cluster."""
 
 JSON = "application/json"
 
 # A host name such as `a..b` raises UnicodeError.
-_TRANSPORT = (aiohttp.ClientError, OSError, UnicodeError, frames.BadAnswer)
+_TRANSPORT_ERRORS = (aiohttp.ClientError, OSError, UnicodeError, frames.BadAnswer)
 # These fail before the first byte of the request is sent.
-_NOT_SENT = (aiohttp.ClientConnectorError, aiohttp.ConnectionTimeoutError, aiohttp.InvalidURL, UnicodeError)
+_NOT_SENT_ERRORS = (
+    aiohttp.ClientConnectorError,
+    aiohttp.ConnectionTimeoutError,
+    aiohttp.InvalidURL,
+    UnicodeError,
+)
 
 Params = Mapping[str, str | int]
 
@@ -82,30 +88,30 @@ class UrgentGate:
 
     def __init__(self) -> None:
         """Start with no urgent work in progress, so that ordinary requests need not wait."""
-        self._urgent = 0
-        self._clear = asyncio.Event()
+        self._urgent_blocks = 0
+        self._no_urgent_work = asyncio.Event()
 
     @contextmanager
     def urgent(self) -> Iterator[None]:
         """Mark the block as urgent work: ordinary requests wait while it runs."""
-        self._urgent += 1
-        self._clear.clear()
+        self._urgent_blocks += 1
+        self._no_urgent_work.clear()
         try:
             yield
         finally:
-            self._urgent -= 1
-            if not self._urgent:
-                self._clear.set()
+            self._urgent_blocks -= 1
+            if not self._urgent_blocks:
+                self._no_urgent_work.set()
 
     async def wait_for_turn(self) -> None:
-        """Wait until no urgent work is in progress, but at most _YIELD seconds.
+        """Wait until no urgent work is in progress, but at most _MAX_YIELD_SECONDS.
 
         Ordinary requests call this first, so that they do not compete with a reclaim for CPU and server.
         """
-        if self._urgent:
+        if self._urgent_blocks:
             with suppress(TimeoutError):
-                async with asyncio.timeout(_YIELD):
-                    await self._clear.wait()
+                async with asyncio.timeout(_MAX_YIELD_SECONDS):
+                    await self._no_urgent_work.wait()
 
 
 async def no_wait() -> None:
@@ -178,33 +184,30 @@ class Transport:
             LeadershipLost: the request is a write, and this process does not lead. Nothing was sent.
         """
         content = None if body is None else frames.encode(body)
+        send = functools.partial(
+            self._send,
+            method,
+            path,
+            params=params or {},
+            content=content,
+            headers={"Accept": JSON, "Content-Type": content_type},
+            timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT, sock_read=SILENCE),
+        )
+        fence = self._fence if request.writes else unfenced
         await self._wait_for_turn()
-        async with nullcontext() if self._slots is None else self._slots.slot(request):
+        slot = nullcontext() if self._slots is None else self._slots.slot(request)
+        async with slot:
             try:
-                async with (
-                    _time_limit(self._fence if request.writes else unfenced),
-                    AsyncExitStack() as stack,
-                ):
-                    response = await self._open(
-                        request,
-                        stack,
-                        lambda: self._send(
-                            method,
-                            path,
-                            params=params or {},
-                            content=content,
-                            headers={"Accept": JSON, "Content-Type": content_type},
-                            timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT, sock_read=SILENCE),
-                        ),
-                    )
-                    content = await self._whole(response)
-            except _TRANSPORT as error:
+                async with _time_limit(fence), AsyncExitStack() as stack:
+                    response = await self._open_response(request, stack, send)
+                    response_body = await self._read_body(response)
+            except _TRANSPORT_ERRORS as error:
                 self._answered(request.verb, 0)
                 raise self._unavailable(request, error) from error
-        self._told(request, response)
+        self._record_response(request, response)
         if _succeeded(response):
-            return content
-        raise _refused(request, response, content)
+            return response_body
+        raise _error_of_response(request, response, response_body)
 
     async def lines(
         self,
@@ -226,41 +229,39 @@ class Transport:
         Raises:
             ApiError: the server refuses the request, or the connection breaks.
         """
+        send = functools.partial(
+            self._send,
+            "GET",
+            path,
+            params=params,
+            content=None,
+            # A proxy that compresses would hold events back until it has enough of them.
+            headers={"Accept": JSON, "Accept-Encoding": "identity"},
+            timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT, sock_read=silence),
+        )
         try:
             async with AsyncExitStack() as stack:
                 # This limit ends with the headers. It detects a server that connects but never answers.
                 async with asyncio.timeout(SILENCE):
-                    response = await self._open(
-                        request,
-                        stack,
-                        lambda: self._send(
-                            "GET",
-                            path,
-                            params=params,
-                            content=None,
-                            # A proxy that compresses would hold events back until it has enough of them.
-                            headers={"Accept": JSON, "Accept-Encoding": "identity"},
-                            timeout=aiohttp.ClientTimeout(total=None, connect=CONNECT, sock_read=silence),
-                        ),
-                    )
-                    self._told(request, response)
+                    response = await self._open_response(request, stack, send)
+                    self._record_response(request, response)
                     if not _succeeded(response):
-                        raise _refused(request, response, await self._whole(response))
+                        raise _error_of_response(request, response, await self._read_body(response))
                 opened()
                 splitter = frames.Frames(min(self._bound, frames.FRAME_BYTES))
                 async for chunk in response.content.iter_any():
                     self._heard()
                     yield splitter.feed(chunk)
-        except _TRANSPORT as error:
+        except _TRANSPORT_ERRORS as error:
             self._answered(request.verb, 0)
             raise self._unavailable(request, error) from error
 
-    def _told(self, request: ApiRequest, response: aiohttp.ClientResponse) -> None:
+    def _record_response(self, request: ApiRequest, response: aiohttp.ClientResponse) -> None:
         """Record that the server has responded, and report the verb and HTTP code for metrics."""
         self._heard()
         self._answered(request.verb, response.status)
 
-    async def _open(
+    async def _open_response(
         self,
         request: ApiRequest,
         stack: AsyncExitStack,
@@ -282,7 +283,7 @@ class Transport:
 
         return await hedged(attempt)
 
-    async def _whole(self, response: aiohttp.ClientResponse) -> bytes:
+    async def _read_body(self, response: aiohttp.ClientResponse) -> bytes:
         """Read the whole body of a response. Raise BadAnswer if it exceeds the size limit."""
         pieces = []
         size = 0
@@ -300,10 +301,13 @@ class Transport:
         """
         # The text of a ClientConnectorError is mostly about aiohttp; its `os_error` has the cause.
         cause = error.os_error if isinstance(error, aiohttp.ClientConnectorError) else error
-        said = str(cause) or ("no answer in time" if isinstance(error, TimeoutError) else "")
-        kind = "" if isinstance(error, frames.BadAnswer) else f" ({type(error).__name__})"
-        message = f"{self._server}: {f'{said}{kind}'.strip()}"
-        return Unavailable(request, sent=not isinstance(error, _NOT_SENT), message=message)
+        explanation = str(cause)
+        if not explanation and isinstance(error, TimeoutError):
+            explanation = "no answer in time"
+        if not isinstance(error, frames.BadAnswer):
+            explanation += f" ({type(error).__name__})"
+        message = f"{self._server}: {explanation.strip()}"
+        return Unavailable(request, sent=not isinstance(error, _NOT_SENT_ERRORS), message=message)
 
 
 @asynccontextmanager
@@ -337,7 +341,7 @@ def _succeeded(response: aiohttp.ClientResponse) -> bool:
     return response.status < HTTPStatus.MULTIPLE_CHOICES
 
 
-def _refused(request: ApiRequest, response: aiohttp.ClientResponse, content: bytes) -> ApiError:
+def _error_of_response(request: ApiRequest, response: aiohttp.ClientResponse, content: bytes) -> ApiError:
     """Return the ApiError for an error response, from its code, its body and its Retry-After."""
     retry_after = response.headers.get("Retry-After")
     return error_of(request, response.status, frames.decode_error(content), retry_after)

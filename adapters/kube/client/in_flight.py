@@ -13,7 +13,7 @@ from typing import Final, TypeAlias
 from fivespot.adapters.kube.client.errors import ApiRequest
 
 _Flow: TypeAlias = tuple[str | None, bool]
-_MOST_SLOW: Final = 128
+_MAX_SLOW_WRITES: Final = 128
 """Slow writes without a slot. A Node has at most 110 pods by default."""
 
 
@@ -34,8 +34,8 @@ class InFlight:
         """
         self._limit = limit
         self._slow_after = slow_after
-        self._slow: set[asyncio.Future[None]] = set()
-        self._held: Counter[_Flow] = Counter()
+        self._slow_writes: set[asyncio.Future[None]] = set()
+        self._slots_by_flow: Counter[_Flow] = Counter()
         self._waiting: dict[_Flow, deque[asyncio.Future[None]]] = {}
 
     @asynccontextmanager
@@ -50,29 +50,29 @@ class InFlight:
         admitted = loop.create_future()
         timer = None
         if self._slow_after is not None and request.writes:
-            timer = loop.call_later(self._slow_after, self._step_aside, flow, admitted)
+            timer = loop.call_later(self._slow_after, self._exempt_slow_write, flow, admitted)
         self._waiting.setdefault(flow, deque()).append(admitted)
-        self._admit()
+        self._admit_waiting()
         try:
             await admitted
             yield
         finally:
             if timer is not None:
                 timer.cancel()
-            if admitted in self._slow:
-                self._slow.remove(admitted)
+            if admitted in self._slow_writes:
+                self._slow_writes.remove(admitted)
             elif not admitted.cancelled():
                 self._release(flow)
 
-    def _step_aside(self, flow: _Flow, admitted: asyncio.Future[None]) -> None:
+    def _exempt_slow_write(self, flow: _Flow, admitted: asyncio.Future[None]) -> None:
         """Let a slow write go on outside the limit on requests in flight, so that it delays no others.
 
         A timer calls this. `admitted` is done if the write holds a slot, which is then freed. Otherwise the
         write stops waiting for one. Do nothing if too many writes are outside the limit already.
         """
-        if admitted.cancelled() or len(self._slow) >= _MOST_SLOW:
+        if admitted.cancelled() or len(self._slow_writes) >= _MAX_SLOW_WRITES:
             return
-        self._slow.add(admitted)
+        self._slow_writes.add(admitted)
         if admitted.done():
             self._release(flow)
         else:
@@ -80,27 +80,32 @@ class InFlight:
 
     def _release(self, flow: _Flow) -> None:
         """Free one slot of the limit on requests in flight, which `flow` held, and admit waiting requests."""
-        self._held[flow] -= 1
-        if not self._held[flow]:
-            del self._held[flow]
-        self._admit()
+        self._slots_by_flow[flow] -= 1
+        if not self._slots_by_flow[flow]:
+            del self._slots_by_flow[flow]
+        self._admit_waiting()
 
-    def _admit(self) -> None:
-        """Let waiting requests start, as far as the limit on requests in flight allows.
-
-        Flows take turns; a flow is the creations of one namespace, or its other requests. A flow with no
-        request in flight may exceed the limit, up to twice the limit in all. So a flow that hangs with every
-        slot does not block the others.
-        """
-        while (held := self._held.total()) < 2 * self._limit:
-            flow = next(
-                (flow for flow in self._waiting if held < self._limit or flow not in self._held), None
-            )
-            if flow is None:
-                return
-            waiting = self._waiting.pop(flow)
-            if not (admitted := waiting.popleft()).done():
-                self._held[flow] += 1
+    def _admit_waiting(self) -> None:
+        """Give free slots to waiting requests. Flows take turns."""
+        while (flow := self._next_flow()) is not None:
+            queue = self._waiting.pop(flow)
+            admitted = queue.popleft()
+            if not admitted.done():
+                self._slots_by_flow[flow] += 1
                 admitted.set_result(None)
-            if waiting:
-                self._waiting[flow] = waiting
+            if queue:
+                self._waiting[flow] = queue  # now the last in turn
+
+    def _next_flow(self) -> _Flow | None:
+        """Return the first waiting flow that may have a slot, or None.
+
+        A flow with no request in flight may exceed the limit, up to twice the limit in all. So a flow that
+        hangs with every slot does not block the others.
+        """
+        slots_in_use = self._slots_by_flow.total()
+        if slots_in_use >= 2 * self._limit:
+            return None
+        for flow in self._waiting:
+            if slots_in_use < self._limit or flow not in self._slots_by_flow:
+                return flow
+        return None

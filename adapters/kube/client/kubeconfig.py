@@ -86,17 +86,17 @@ def inline_kubeconfig(text: str, *, allow_local: bool) -> Object:
         KubeconfigRejected: a field is refused.
     """
     config = _parse(text)
-    context_at, context = _current(config)
-    cluster_at, cluster = _named(config, "cluster", context.get("cluster"), f"{context_at}.cluster")
-    user_at, user = _named(config, "user", context.get("user"), f"{context_at}.user")
-    _only(cluster_at, cluster, _CLUSTER_FIELDS, _CLUSTER_REFUSED)
-    _only(user_at, user, _USER_FIELDS, _USER_REFUSED)
-    _check_server(f"{cluster_at}.server", cluster.get("server"), allow_local=allow_local)
+    context_path, context = _current_context(config)
+    cluster_path, cluster = _entry_named(config, "cluster", context.get("cluster"), f"{context_path}.cluster")
+    user_path, user = _entry_named(config, "user", context.get("user"), f"{context_path}.user")
+    _refuse_other_fields(cluster_path, cluster, _CLUSTER_FIELDS, _CLUSTER_REFUSED)
+    _refuse_other_fields(user_path, user, _USER_FIELDS, _USER_REFUSED)
+    _check_server(f"{cluster_path}.server", cluster.get("server"), allow_local=allow_local)
     if name := cluster.get("tls-server-name"):
-        _text(f"{cluster_at}.tls-server-name", name)
+        _require_one_word(f"{cluster_path}.tls-server-name", name)
     kept_cluster = {field: cluster[field] for field in ("server", "tls-server-name") if cluster.get(field)}
-    kept_cluster |= _pem(cluster_at, cluster, "certificate-authority-data", "CERTIFICATE")
-    kept_user = _credentials(user_at, user)
+    kept_cluster |= _checked_pem_field(cluster_path, cluster, "certificate-authority-data", "CERTIFICATE")
+    kept_user = _credentials(user_path, user)
     return single_context(kept_cluster, kept_user)
 
 
@@ -118,7 +118,7 @@ def _parse(text: str) -> Mapping[str, Any]:
     return config
 
 
-def _current(config: Mapping[str, Any]) -> Entry:
+def _current_context(config: Mapping[str, Any]) -> Entry:
     """Return position and fields of the current context. A single context needs no `current-context`."""
     name = config.get("current-context")
     if not name:
@@ -126,13 +126,13 @@ def _current(config: Mapping[str, Any]) -> Entry:
         if not isinstance(contexts, list) or len(contexts) != 1 or not isinstance(contexts[0], Mapping):
             raise KubeconfigRejected("current-context", "name the context to use")
         name = contexts[0].get("name")
-    return _named(config, "context", name, "current-context")
+    return _entry_named(config, "context", name, "current-context")
 
 
-def _named(config: Mapping[str, Any], singular: str, name: object, wanted_by: str) -> Entry:
+def _entry_named(config: Mapping[str, Any], singular: str, name: object, referrer: str) -> Entry:
     """Return the field path and the content of the cluster, user or context with this name.
 
-    `singular` says which of the three. If no entry has the name, KubeconfigRejected blames `wanted_by`, the
+    `singular` says which of the three. If no entry has the name, KubeconfigRejected blames `referrer`, the
     field that refers to it.
     """
     plural = f"{singular}s"
@@ -142,27 +142,30 @@ def _named(config: Mapping[str, Any], singular: str, name: object, wanted_by: st
     for number, entry in enumerate(entries):
         if isinstance(entry, Mapping) and isinstance(name, str) and name and entry.get("name") == name:
             where = f"{plural}[{number}].{singular}"
-            if not isinstance(value := entry.get(singular), Mapping):
+            value = entry.get(singular)
+            if not isinstance(value, Mapping):
                 raise KubeconfigRejected(where, "write a mapping")
             return where, value
-    raise KubeconfigRejected(wanted_by, f"name one of the entries of {plural}")
+    raise KubeconfigRejected(referrer, f"name one of the entries of {plural}")
 
 
-def _only(where: str, value: Mapping[str, Any], known: set[str], refused: Mapping[str, str]) -> None:
-    """Raise KubeconfigRejected if a field outside `known` is set. `refused` has remedies by field.
+def _refuse_other_fields(
+    where: str, entry: Mapping[str, Any], allowed: set[str], remedies: Mapping[str, str]
+) -> None:
+    """Raise KubeconfigRejected if a field outside `allowed` is set.
 
-    `value` is the kubeconfig entry at the path `where`. A tenant wrote it, so only fields that are known to
+    `entry` is the kubeconfig entry at the path `where`. A tenant wrote it, so only fields that are known to
     be harmless may pass.
     """
-    for field, content in value.items():
+    for field, content in entry.items():
         # kubectl writes these values for fields that are not set.
-        if field in known or content in (None, "", False) or content in ({}, []):
+        if field in allowed or content in (None, "", False, {}, []):
             continue
-        remedy = refused.get(str(field), "it is not one of the fields that are used here; leave it out")
+        remedy = remedies.get(str(field), "it is not one of the fields that are used here; leave it out")
         raise KubeconfigRejected(f"{where}.{str(field)[:60]}", remedy)
 
 
-def _text(where: str, value: object) -> str:
+def _require_one_word(where: str, value: object) -> str:
     """Return the value of the kubeconfig field `where` if it is one word of printable ASCII; else raise."""
     if not isinstance(value, str) or not is_one_word(value):
         raise KubeconfigRejected(where, "write one word of printable ASCII")
@@ -174,8 +177,8 @@ def _credentials(where: str, user: Mapping[str, Any]) -> Object:
 
     Raise KubeconfigRejected unless they are a token, a client certificate with its key, or both.
     """
-    kept = _pem(where, user, "client-certificate-data", "CERTIFICATE")
-    kept |= _pem(where, user, "client-key-data", "PRIVATE KEY")
+    kept = _checked_pem_field(where, user, "client-certificate-data", "CERTIFICATE")
+    kept |= _checked_pem_field(where, user, "client-key-data", "PRIVATE KEY")
     if len(kept) == 1:
         missing = "client-key-data" if "client-certificate-data" in kept else "client-certificate-data"
         raise KubeconfigRejected(
@@ -183,19 +186,22 @@ def _credentials(where: str, user: Mapping[str, Any]) -> Object:
         )
     if token := user.get("token"):
         # `kubectl create token | base64` leaves a newline at the end.
-        kept["token"] = _text(f"{where}.token", token.strip() if isinstance(token, str) else token)
+        kept["token"] = _require_one_word(
+            f"{where}.token", token.strip() if isinstance(token, str) else token
+        )
     if not kept:
         raise KubeconfigRejected(where, "give a token, or client-certificate-data and client-key-data")
     return kept
 
 
-def _pem(where: str, value: Mapping[str, Any], field: str, label: str) -> Object:
+def _checked_pem_field(where: str, entry: Mapping[str, Any], field: str, label: str) -> Object:
     """Return `{field: base64}` after checking that it is an unencrypted PEM; empty if it is not set.
 
-    `value` is the kubeconfig entry at the path `where`. `label` is the expected PEM type, such as
+    `entry` is the kubeconfig entry at the path `where`. `label` is the expected PEM type, such as
     CERTIFICATE. Raise KubeconfigRejected if the check fails.
     """
-    if not (content := value.get(field)):
+    content = entry.get(field)
+    if not content:
         return {}
     remedy = f"write base64 of a PEM {label}"
     if not isinstance(content, str):
@@ -220,9 +226,9 @@ def _check_server(where: str, server: object, *, allow_local: bool) -> None:
     """
     remedy = "write an address such as https://api.example.com:6443"
     try:
-        parts = urlsplit(_text(where, server))
+        parts = urlsplit(_require_one_word(where, server))
         host = parts.hostname
-        _ = parts.port
+        _ = parts.port  # raises ValueError for an invalid port
     except ValueError as error:
         raise KubeconfigRejected(where, remedy) from error
     if parts.scheme != "https":

@@ -10,7 +10,7 @@ in a JSON patch. A failed write is never retried. After Unavailable, a write may
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Iterator, Mapping, Sequence
 from contextlib import aclosing, contextmanager, suppress
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal, NamedTuple, TypeAlias
 
 import attrs
 
@@ -62,6 +62,13 @@ class ListResult:
         return tuple(self.each())
 
 
+class _PatchTarget(NamedTuple):
+    resource: Resource
+    namespace: str | None
+    name: str
+    subresource: str | None = None
+
+
 class Operations:
     """The requests to one API server, sent through one `Transport`."""
 
@@ -81,8 +88,10 @@ class Operations:
             ApiError: the request failed. The object may or may not exist.
         """
         request = ApiRequest("get", resource.label, namespace, name)
-        with self._learning(resource):
-            return decoded(request, await self._transport.read(request, resource.path(namespace, name)))
+        with self._forgetting_unserved(resource):
+            return _decode_object(
+                request, await self._transport.read(request, resource.path(namespace, name))
+            )
 
     async def list(
         self,
@@ -102,12 +111,14 @@ class Operations:
         """
         request = ApiRequest("list", resource.label, namespace)
         path = resource.path(namespace)
-        selectors = _selectors(label_selector, field_selector) | ({"resourceVersion": "0"} if cached else {})
-        with self._learning(resource):
+        query = _selectors(label_selector, field_selector)
+        if cached:
+            query["resourceVersion"] = "0"
+        with self._forgetting_unserved(resource):
             for _ in range(2):
                 with suppress(Gone):
-                    return await self._pages(request, resource, path, selectors, PAGE)
-            return await self._pages(request, resource, path, selectors, 0)
+                    return await self._read_pages(request, resource, path, query, page_size=PAGE)
+            return await self._read_pages(request, resource, path, query, page_size=0)
 
     async def current_version(
         self, resource: Resource, namespace: str | None, field_selector: str | None
@@ -119,7 +130,7 @@ class Operations:
         request = ApiRequest("list", resource.label, namespace)
         params: dict[str, str | int] = {**_selectors(None, field_selector), "limit": 1}
         response = await self._transport.once(request, "GET", resource.path(namespace), params=params)
-        return _page(request, resource, response).resource_version
+        return _decode_page(request, resource, response).resource_version
 
     async def watch(
         self,
@@ -156,7 +167,7 @@ class Operations:
         ) as batches:
             async for lines in batches:
                 for line in lines:
-                    yield _event(request, line)
+                    yield _decode_event(request, line)
 
     async def resolve(self, group: str, kind: str, version: str | None = None) -> Resource:
         """Return the resource of a kind, in `version` if that is served, else in the group's preferred one.
@@ -193,9 +204,11 @@ class Operations:
         name = metadata.get("name") if isinstance(metadata, Mapping) else None
         request = ApiRequest("create", resource.label, namespace, name)
         query = {"fieldManager": field_manager}
-        query |= {"fieldValidation": "Strict"} if strict else {}
-        query |= {"dryRun": "All"} if dry_run else {}
-        with self._learning(resource):
+        if strict:
+            query["fieldValidation"] = "Strict"
+        if dry_run:
+            query["dryRun"] = "All"
+        with self._forgetting_unserved(resource):
             return await self._write(request, "POST", resource.path(namespace), _typed(resource, body), query)
 
     async def update(self, resource: Resource, namespace: str | None, body: Mapping[str, Any]) -> Object:
@@ -207,14 +220,15 @@ class Operations:
             Conflict: the object has another resourceVersion, or another uid.
             NotFound: the object does not exist.
         """
-        name, version = (body["metadata"].get(field) for field in ("name", "resourceVersion"))
+        name = body["metadata"].get("name")
+        version = body["metadata"].get("resourceVersion")
         if not name or not version:
             message = f"an update of {resource.label} {name!r} needs the resourceVersion that it replaces"
             raise ValueError(message)
         request = ApiRequest("update", resource.label, namespace, name)
         query = {"fieldManager": FIELD_MANAGER}
         path = resource.path(namespace, name)
-        with self._learning(resource):
+        with self._forgetting_unserved(resource):
             return await self._write(request, "PUT", path, _typed(resource, body), query)
 
     async def merge_patch(
@@ -234,7 +248,7 @@ class Operations:
         Raises:
             Conflict: the object has another resourceVersion.
         """
-        target = (resource, namespace, name, subresource)
+        target = _PatchTarget(resource, namespace, name, subresource)
         query = {"fieldManager": field_manager}
         return await self._patch(target, query, body, "application/merge-patch+json")
 
@@ -243,7 +257,7 @@ class Operations:
 
         The body names the object. With its uid, a deleted object is not created again.
         """
-        target = (resource, body["metadata"]["namespace"], body["metadata"]["name"], None)
+        target = _PatchTarget(resource, body["metadata"]["namespace"], body["metadata"]["name"])
         query = {"fieldManager": field_manager, "force": "true"}
         return await self._patch(target, query, _typed(resource, body), "application/apply-patch+yaml")
 
@@ -260,8 +274,10 @@ class Operations:
 
         The body names the object. `force` takes fields from other managers; else they cause a Conflict.
         """
-        target = (resource, body["metadata"]["namespace"], body["metadata"]["name"], None)
-        query = {"fieldManager": field_manager, "dryRun": "All"} | ({"force": "true"} if force else {})
+        target = _PatchTarget(resource, body["metadata"]["namespace"], body["metadata"]["name"])
+        query = {"fieldManager": field_manager, "dryRun": "All"}
+        if force:
+            query["force"] = "true"
         form = "apply-patch+yaml" if server_side else "merge-patch+json"
         return await self._patch(target, query, body, f"application/{form}")
 
@@ -270,7 +286,7 @@ class Operations:
     ) -> None:
         """Set one condition of a built-in kind, and keep the others. The server refuses another uid."""
         body = {"metadata": {"uid": uid}, "status": {"conditions": [condition]}}
-        target = (resource, namespace, name, "status")
+        target = _PatchTarget(resource, namespace, name, "status")
         query = {"fieldManager": FIELD_MANAGER}
         await self._patch(target, query, body, "application/strategic-merge-patch+json")
 
@@ -288,7 +304,7 @@ class Operations:
             Conflict: a `test` fails, or another operation does not apply to the object as it is.
             Invalid: the patched object would be invalid.
         """
-        target = (resource, namespace, name, subresource)
+        target = _PatchTarget(resource, namespace, name, subresource)
         query = {"fieldManager": FIELD_MANAGER}
         try:
             return await self._patch(target, query, operations, "application/json-patch+json")
@@ -323,7 +339,7 @@ class Operations:
         options = _delete_options(uid, grace_seconds)
         if propagation is not None:
             options["propagationPolicy"] = propagation
-        with self._learning(resource):
+        with self._forgetting_unserved(resource):
             response = await self._write(request, "DELETE", resource.path(namespace, name), options)
         return None if response.get("kind") == "Status" else response
 
@@ -348,24 +364,21 @@ class Operations:
 
     async def _patch(
         self,
-        target: tuple[Resource, str | None, str, str | None],
+        target: _PatchTarget,
         query: Mapping[str, str],
         body: object,
         content_type: str,
     ) -> Object:
-        """Send one PATCH, and return the patched object.
-
-        `target` is the resource, namespace, name and subresource. `content_type` selects the type of patch.
-        """
+        """Send one PATCH, and return the patched object. `content_type` selects the type of patch."""
         resource, namespace, name, subresource = target
         label = f"{resource.label}/{subresource}" if subresource else resource.label
         request = ApiRequest("patch", label, namespace, name)
         path = resource.path(namespace, name, subresource)
-        with self._learning(resource):
+        with self._forgetting_unserved(resource):
             response = await self._transport.once(
                 request, "PATCH", path, params=query, body=body, content_type=content_type
             )
-        return decoded(request, response)
+        return _decode_object(request, response)
 
     async def _write(
         self,
@@ -376,31 +389,35 @@ class Operations:
         query: Mapping[str, str] | None = None,
     ) -> Object:
         """Send a write once, without a retry, and return the decoded response."""
-        return decoded(request, await self._transport.once(request, method, path, params=query, body=body))
+        return _decode_object(
+            request, await self._transport.once(request, method, path, params=query, body=body)
+        )
 
     async def document(self, path: str) -> Object:
         """Return what the server has at a path that names no object, such as `/apis`."""
         request = ApiRequest("get", path)
-        return decoded(request, await self._transport.read(request, path))
+        return _decode_object(request, await self._transport.read(request, path))
 
-    async def _pages(
-        self, request: ApiRequest, resource: Resource, path: str, selectors: Mapping[str, str], limit: int
+    async def _read_pages(
+        self, request: ApiRequest, resource: Resource, path: str, query: Mapping[str, str], page_size: int
     ) -> ListResult:
         """Read all pages of a list by following its continue tokens.
 
-        `limit` is the page size; 0 asks for all objects at once.
+        A `page_size` of 0 asks for all objects at once.
         """
         pages: list[ListPage] = []
-        params: dict[str, str | int] = {**selectors, **({"limit": limit} if limit else {})}
+        params: dict[str, str | int] = {**query}
+        if page_size:
+            params["limit"] = page_size
         while True:
-            page = _page(request, resource, await self._transport.read(request, path, params))
+            page = _decode_page(request, resource, await self._transport.read(request, path, params))
             pages.append(page)
             if not page.more:
                 return ListResult(request, tuple(pages), page.resource_version)
             params["continue"] = page.more
 
     @contextmanager
-    def _learning(self, resource: Resource) -> Iterator[None]:
+    def _forgetting_unserved(self, resource: Resource) -> Iterator[None]:
         """If the block fails because the resource is not served, remove its kind from the discovery cache."""
         try:
             yield
@@ -415,7 +432,7 @@ def _monotonic() -> float:
     return asyncio.get_running_loop().time()
 
 
-def decoded(request: ApiRequest, response: bytes) -> Object:
+def _decode_object(request: ApiRequest, response: bytes) -> Object:
     """Return the object in a response; raise Unavailable if it cannot be decoded."""
     try:
         return frames.decode_object(response)
@@ -423,7 +440,7 @@ def decoded(request: ApiRequest, response: bytes) -> Object:
         raise Unavailable(request, message=str(error)) from error
 
 
-def _page(request: ApiRequest, resource: Resource, response: bytes) -> ListPage:
+def _decode_page(request: ApiRequest, resource: Resource, response: bytes) -> ListPage:
     """Decode one page of a list response; raise Unavailable if it cannot be decoded."""
     try:
         return frames.decode_page(response, resource)
@@ -431,7 +448,7 @@ def _page(request: ApiRequest, resource: Resource, response: bytes) -> ListPage:
         raise Unavailable(request, message=str(error)) from error
 
 
-def _event(request: ApiRequest, line: bytes) -> WatchEvent:
+def _decode_event(request: ApiRequest, line: bytes) -> WatchEvent:
     """Decode one line of a watch. Raise the matching ApiError for an ERROR event."""
     try:
         event = frames.decode_event(line)

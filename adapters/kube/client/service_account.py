@@ -34,7 +34,8 @@ def in_cluster(folder: Path = SERVICE_ACCOUNT) -> InCluster | None:
     authority = folder / "ca.crt"
     if not host or not port or not token.is_file():
         return None
-    cluster = {"server": f"https://{f'[{host}]' if ':' in host else host}:{port}"}
+    url_host = f"[{host}]" if ":" in host else host
+    cluster = {"server": f"https://{url_host}:{port}"}
     if authority.is_file():
         cluster["certificate-authority"] = str(authority)
     try:

@@ -110,19 +110,33 @@ def find_context(kubeconfig: str | None, choice: ContextChoice, pod: InCluster |
     Raises:
         NoCluster: there is no such context, or it cannot be used. The message names file, field and remedy.
     """
-    variable = os.environ.get("KUBECONFIG")
-    home = os.path.expanduser("~/.kube/config")  # noqa: PTH111 - pathlib raises for an account without a home
-    merged = merge([kubeconfig] if kubeconfig else listed_paths() if variable else [home], Files())
+    merged = merge(_kubeconfig_paths(kubeconfig), Files())
     name = choice.context or merged.current
-    chosen = merged.contexts.get(name) if name else Entry()
-    if pod is not None and not kubeconfig and chosen is not None and not chosen.text("cluster"):
-        return pod_context(attrs.evolve(pod, namespace=chosen.text("namespace") or pod.namespace), choice)
+    entry = merged.contexts.get(name) if name else Entry()
+    if pod is not None and not kubeconfig and entry is not None and not entry.text("cluster"):
+        namespace = entry.text("namespace") or pod.namespace
+        return pod_context(attrs.evolve(pod, namespace=namespace), choice)
     if not merged.found:
-        where = f"no file in $KUBECONFIG exists ({variable})" if variable else "there is no ~/.kube/config"
-        where += "" if pod else ", and this process does not run in a pod"
-        where = f"{kubeconfig} does not exist" if kubeconfig else where
-        raise NoKubeconfig(f"no kubeconfig found: {where}; {kubeconfig_advice()}")
+        why = _why_no_kubeconfig(kubeconfig, in_pod=pod is not None)
+        raise NoKubeconfig(f"no kubeconfig found: {why}; {kubeconfig_advice()}")
     return resolve(merged, choice)
+
+
+def _kubeconfig_paths(kubeconfig: str | None) -> list[str]:
+    if kubeconfig:
+        return [kubeconfig]
+    if os.environ.get("KUBECONFIG"):
+        return listed_paths()
+    # pathlib raises for an account without a home.
+    return [os.path.expanduser("~/.kube/config")]  # noqa: PTH111
+
+
+def _why_no_kubeconfig(kubeconfig: str | None, *, in_pod: bool) -> str:
+    if kubeconfig:
+        return f"{kubeconfig} does not exist"
+    variable = os.environ.get("KUBECONFIG")
+    why = f"no file in $KUBECONFIG exists ({variable})" if variable else "there is no ~/.kube/config"
+    return why if in_pod else f"{why}, and this process does not run in a pod"
 
 
 def kubeconfig_advice(distributions: Iterable[Distribution] = DISTRIBUTIONS) -> str:
@@ -131,15 +145,19 @@ def kubeconfig_advice(distributions: Iterable[Distribution] = DISTRIBUTIONS) -> 
     These files are never used unless the user asks: the user may mean another cluster.
     """
     advice = ["name a kubeconfig with --kubeconfig"]
-    for name, path in ((each.name, each.admin_kubeconfig) for each in distributions if each.admin_kubeconfig):
+    for distribution in distributions:
+        name = distribution.name
+        path = distribution.admin_kubeconfig
+        if not path:
+            continue
         try:
             Path(path).open("rb").close()
         except PermissionError:
             # A folder that this user cannot enter hides whether the file exists, as on a worker.
             has = "has" if os.path.exists(path) else "may have"  # noqa: PTH110 - pathlib may raise
-            own = f"~/{name.lower()}.kubeconfig"
-            copy = f'sudo install -m 600 -o "$USER" {path} {own} && export KUBECONFIG={own}'
-            advice.append(f"{name} {has} one in {path}, which you cannot read; to use a copy: {copy}")
+            copy_path = f"~/{name.lower()}.kubeconfig"
+            command = f'sudo install -m 600 -o "$USER" {path} {copy_path} && export KUBECONFIG={copy_path}'
+            advice.append(f"{name} {has} one in {path}, which you cannot read; to use a copy: {command}")
         except OSError:
             continue
         else:
@@ -151,7 +169,8 @@ def pod_context(pod: InCluster, choice: ContextChoice) -> Context:
     """Return the context of a pod's ServiceAccount. Raise NoCluster if its files cannot be used."""
     merged = Merged()
     merged.add(Entry(pod.kubeconfig, "the ServiceAccount of this pod"))
-    return attrs.evolve(resolve(merged, attrs.evolve(choice, context=None)), name="", namespace=pod.namespace)
+    context = resolve(merged, attrs.evolve(choice, context=None))
+    return attrs.evolve(context, name="", namespace=pod.namespace)
 
 
 def resolve(merged: Merged, choice: ContextChoice) -> Context:
@@ -162,13 +181,8 @@ def resolve(merged: Merged, choice: ContextChoice) -> Context:
     """
     name = choice.context or merged.current
     origin = ", ".join(merged.found)
-    if not merged.contexts:
-        raise NoCluster(f"{origin} has no contexts; name another kubeconfig with --kubeconfig")
     if name not in merged.contexts:
-        missing = f"context {name!r}" if name else "current-context"
-        # A chosen context may come from another flag, such as --child-context.
-        how = "" if choice.context else " with --context"
-        raise NoCluster(f"{origin} has no {missing}; choose one of these{how}: {listed(merged.contexts, 20)}")
+        raise NoCluster(f"{origin} {_why_no_context(merged, choice)}")
     entry = merged.contexts[name]
     cluster = merged.clusters.get(entry.text("cluster"))
     if cluster is None:
@@ -185,12 +199,25 @@ def resolve(merged: Merged, choice: ContextChoice) -> Context:
         server=server,
         namespace=entry.text("namespace") or "default",
         proxy=_proxy(cluster) or proxy_of_environment(server),
-        headers=_impersonation(user, choice),
+        headers=_impersonation_headers(user, choice),
     )
     if server.startswith("https:"):
-        return _with_user(_with_tls(context, cluster), cluster, user)
+        return _with_credentials(_with_tls(context, cluster), cluster, user)
     # Without TLS, credentials never leave this machine.
-    return _with_user(context, cluster, user) if is_loopback(server) and not context.proxy else context
+    if is_loopback(server) and not context.proxy:
+        return _with_credentials(context, cluster, user)
+    return context
+
+
+def _why_no_context(merged: Merged, choice: ContextChoice) -> str:
+    """Return the message for a missing context, to follow the names of the kubeconfig files."""
+    if not merged.contexts:
+        return "has no contexts; name another kubeconfig with --kubeconfig"
+    name = choice.context or merged.current
+    missing = f"context {name!r}" if name else "current-context"
+    # A chosen context may come from another flag, such as --child-context.
+    how = "" if choice.context else " with --context"
+    return f"has no {missing}; choose one of these{how}: {listed(merged.contexts, 20)}"
 
 
 def _server(cluster: Entry) -> str:
@@ -213,7 +240,7 @@ def _proxy(cluster: Entry) -> str:
     return url
 
 
-def _impersonation(user: Entry, choice: ContextChoice) -> tuple[tuple[str, str], ...]:
+def _impersonation_headers(user: Entry, choice: ContextChoice) -> tuple[tuple[str, str], ...]:
     """Return the headers of "User impersonation" in kubernetes.io/docs/reference/access-authn-authz.
 
     `--as` and `--as-group` in `choice` override the fields of the kubeconfig's `user`. Raise NoCluster for
@@ -224,9 +251,8 @@ def _impersonation(user: Entry, choice: ContextChoice) -> tuple[tuple[str, str],
     fields = [("User", name), ("Uid", user.text("as-uid"))]
     fields += [("Group", group) for group in choice.groups or user.texts("as-groups")]
     for key in extra.fields:
-        fields += [
-            (f"Extra-{quote(str(key), safe='', errors='replace')}", value) for value in extra.texts(key)
-        ]
+        escaped_key = quote(str(key), safe="", errors="replace")
+        fields += [(f"Extra-{escaped_key}", value) for value in extra.texts(key)]
     headers = tuple((f"Impersonate-{header}", value) for header, value in fields if value)
     if headers and not name:
         raise NoCluster("groups, a uid and extra fields can only be impersonated with a user; add --as USER")
@@ -249,7 +275,7 @@ def _with_tls(context: Context, cluster: Entry) -> Context:
     return attrs.evolve(context, authority=authority, insecure=insecure, tls_server_name=name)
 
 
-def _with_user(context: Context, cluster: Entry, user: Entry) -> Context:
+def _with_credentials(context: Context, cluster: Entry, user: Entry) -> Context:
     """Return the context with the user's credentials: certificate, token, password or exec plugin."""
     certificate = _pem(user, "client-certificate", context.files)
     key = _pem(user, "client-key", context.files) if certificate.content else Pem()
@@ -271,7 +297,7 @@ def _with_user(context: Context, cluster: Entry, user: Entry) -> Context:
 
 def _token(user: Entry, files: Files) -> str:
     """Return the token in `tokenFile`, else `token`, else that of the auth-provider oidc."""
-    field = "token"
+    field_to_blame = "token"
     token = user.text("token")
     provider = user.part("auth-provider")
     if provider.fields:
@@ -279,14 +305,14 @@ def _token(user: Entry, files: Files) -> str:
         if provider.text("name") != "oidc" or not token:
             raise user.refused("auth-provider", "only oidc with an id-token is supported; use an exec plugin")
     if path := user.path("tokenFile"):
+        field_to_blame = "tokenFile"
         try:
-            field = "tokenFile"
-            token = _file(user, "tokenFile", path, files).decode(errors="replace")
+            token = _read_named_file(user, "tokenFile", path, files).decode(errors="replace")
         except NoCluster:
             if not token:
                 raise
     if not is_one_word(token.strip()):
-        raise user.refused(field, "a token is one word of printable ASCII")
+        raise user.refused(field_to_blame, "a token is one word of printable ASCII")
     return token.strip()
 
 
@@ -301,14 +327,14 @@ def _pem(entry: Entry, field: str, files: Files) -> Pem:
     if path and inline:
         raise entry.refused(field, f"remove either this or {field}-data")
     if path:
-        return Pem(_file(entry, field, path, files), path)
+        return Pem(_read_named_file(entry, field, path, files), path)
     try:
         return Pem(base64.b64decode("".join(inline.split()), validate=True))
     except ValueError:
         raise entry.refused(f"{field}-data", "write the PEM text in base64") from None
 
 
-def _file(entry: Entry, field: str, path: Path, files: Files) -> bytes:
+def _read_named_file(entry: Entry, field: str, path: Path, files: Files) -> bytes:
     """Return the content of the file at `path`, which `field` of a kubeconfig entry names.
 
     `files` remembers the file, so that renewed credentials are noticed later. Raise NoCluster, naming the

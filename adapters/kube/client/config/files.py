@@ -18,7 +18,7 @@ from fivespot.adapters.node.files import file_stamp
 from fivespot.core.encodings import is_marked_utf16
 
 _MAX_MIB: Final = 16
-_TYPES: Final = {str: "a text in quotes", bool: "true or false", list: "a list", dict: "a mapping"}
+_TYPE_NAMES: Final = {str: "a text in quotes", bool: "true or false", list: "a list", dict: "a mapping"}
 _TABS: Final = re.compile(r"(?<=:)\t+|(?<![ \t])[ \t]++(?=\r?$)|(?<!\t)\t++(?=#)", re.MULTILINE)
 """Blanks between tokens. YAML allows tabs there, but PyYAML does not."""
 
@@ -42,45 +42,45 @@ class Entry:
 
     def text(self, field: str) -> str:
         """Return the value of a string field."""
-        return str(self._checked(field, self.fields.get(field), str))
+        return str(self._require_type(field, self.fields.get(field), str))
 
     def flag(self, field: str) -> bool:
         """Return the value of a boolean field."""
-        return bool(self._checked(field, self.fields.get(field), bool))
+        return bool(self._require_type(field, self.fields.get(field), bool))
 
     def texts(self, field: str) -> list[str]:
         """Return the value of a field that is a list of strings."""
-        return [self._checked(name, item, str) for name, item in self._items(field)]
+        return [self._require_type(name, item, str) for name, item in self._named_items(field)]
 
     def part(self, field: str) -> "Entry":
         """Return the mapping in a field, as an Entry."""
-        return self._entry(field, self.fields.get(field))
+        return self._nested_entry(field, self.fields.get(field))
 
     def parts(self, field: str) -> "list[Entry]":
         """Return the mappings in a list field, each as an Entry."""
-        return [self._entry(name, item) for name, item in self._items(field)]
+        return [self._nested_entry(name, item) for name, item in self._named_items(field)]
 
     def path(self, field: str) -> Path | None:
         """Return an absolute path. A relative one starts in the file's folder, not in a link target's."""
         name = self.text(field)
         return Path(os.path.normpath(Path(self.file).absolute().parent / name)) if name else None
 
-    def _entry(self, name: str, value: object) -> "Entry":
+    def _nested_entry(self, name: str, value: object) -> "Entry":
         """Return the value of the field `name` as a nested Entry, which knows its position for messages."""
-        return Entry(self._checked(name, value, dict), self.file, f"{self.place}{name}.")
+        return Entry(self._require_type(name, value, dict), self.file, f"{self.place}{name}.")
 
-    def _items(self, field: str) -> list[tuple[str, object]]:
+    def _named_items(self, field: str) -> list[tuple[str, object]]:
         """Return the items of a list field, each with its name for messages, such as `users[0]`."""
-        items = self._checked(field, self.fields.get(field), list)
+        items = self._require_type(field, self.fields.get(field), list)
         return [(f"{field}[{number}]", item) for number, item in enumerate(items)]
 
-    def _checked(self, field: str, value: object, kind: type) -> Any:
+    def _require_type(self, field: str, value: object, kind: type) -> Any:
         """Return the value of a kubeconfig field, or the empty value of the type `kind` if it is None.
 
         Raise NoCluster if the value has another type, or is a string with NUL or a lone surrogate.
         """
         if value is not None and not isinstance(value, kind):
-            raise self.refused(field, f"write {_TYPES[kind]}")
+            raise self.refused(field, f"write {_TYPE_NAMES[kind]}")
         if isinstance(value, str) and re.search("[\0\ud800-\udfff]", value):
             raise self.refused(field, "write valid Unicode without NUL")
         return kind() if value is None else value
@@ -141,19 +141,24 @@ class Merged:
                 raise config.refused(field, f"in a kubeconfig, it is {wanted}")
         self.found.append(config.file)
         self.current = self.current or config.text("current-context")
-        for kind, known in (("cluster", self.clusters), ("user", self.users), ("context", self.contexts)):
-            names = set()
+        for kind, merged_entries in (
+            ("cluster", self.clusters),
+            ("user", self.users),
+            ("context", self.contexts),
+        ):
+            names_in_file = set()
             for item in config.parts(f"{kind}s"):
                 name = item.text("name")
-                if name in names:
+                if name in names_in_file:
                     raise item.refused("name", f"another {kind} is called {name!r}, too; rename one of them")
-                names.add(name)
-                known.setdefault(name, item.part(kind))
+                names_in_file.add(name)
+                merged_entries.setdefault(name, item.part(kind))
 
 
 def listed_paths() -> list[str]:
     """Return the files in $KUBECONFIG."""
-    return list(dict.fromkeys(filter(None, os.environ.get("KUBECONFIG", "").split(os.pathsep))))
+    paths = os.environ.get("KUBECONFIG", "").split(os.pathsep)
+    return list(dict.fromkeys(path for path in paths if path))
 
 
 def merge(paths: Iterable[str], files: Files) -> Merged:
@@ -203,6 +208,5 @@ def _first_document(text: str) -> object:
     try:
         return json.loads(text)
     except ValueError:
-        return next(
-            yaml.load_all(_TABS.sub(lambda blanks: blanks[0].replace("\t", " "), text), _Loader), None
-        )
+        without_tabs = _TABS.sub(lambda blanks: blanks[0].replace("\t", " "), text)
+        return next(yaml.load_all(without_tabs, _Loader), None)

@@ -20,7 +20,13 @@ from fivespot.core.text import is_one_word, one_line
 _GROUP: Final = "client.authentication.k8s.io"
 _DEFAULT_MODES: Final = {f"{_GROUP}/v1": "", f"{_GROUP}/v1beta1": "IfAvailable"}
 _MODES: Final = ("Never", "IfAvailable", "Always")
-_TOLD: Final = ("server", "tls-server-name", "insecure-skip-tls-verify", "proxy-url", "disable-compression")
+_CLUSTER_INFO_FIELDS: Final = (
+    "server",
+    "tls-server-name",
+    "insecure-skip-tls-verify",
+    "proxy-url",
+    "disable-compression",
+)
 
 
 @attrs.frozen(kw_only=True, repr=False)
@@ -69,14 +75,14 @@ class Plugin:
         )
         return {**os.environ, **self.variables, "KUBERNETES_EXEC_INFO": info}
 
-    def _failed(self, how: str) -> NoCluster:
+    def _error(self, how: str) -> NoCluster:
         """Return the error for a failed exec plugin. `how` continues a sentence after the program's name."""
         return self.entry.refused("command", f"{self.command[0]} {how}")
 
     def not_started(self, error: OSError) -> NoCluster:
         """Return the error for a program that cannot be started."""
         hint = one_line(self.entry.text("installHint")) or "install it, or correct the kubeconfig"
-        return self._failed(f"cannot be started: {error.strerror}; {hint}")
+        return self._error(f"cannot be started: {error.strerror}; {hint}")
 
     def issued(self, status: int, output: bytes) -> Issued:
         """Parse the ExecCredential that an exec plugin has printed, and return its credentials.
@@ -84,25 +90,26 @@ class Plugin:
         Raise NoCluster if the exit `status` is not 0, or if `output` has no usable credentials.
         """
         if status:
-            raise self._failed(f"ended with exit status {status}; see its own message, or log in again")
+            raise self._error(f"ended with exit status {status}; see its own message, or log in again")
         version = self.entry.text("apiVersion")
         try:
-            answer = Entry(dict(json.loads(output)))
-            found = answer.part("status")
-            expires = found.text("expirationTimestamp")
+            credential = Entry(dict(json.loads(output)))
+            fields = credential.part("status")
+            expires = fields.text("expirationTimestamp")
             issued = Issued(
-                token=found.text("token").strip(),
-                certificate=found.text("clientCertificateData").encode(),
-                key=found.text("clientKeyData").encode(),
+                token=fields.text("token").strip(),
+                certificate=fields.text("clientCertificateData").encode(),
+                key=fields.text("clientKeyData").encode(),
                 expires=parse_instant(expires) if expires else None,
             )
         except (ValueError, TypeError, RecursionError, NoCluster):
-            raise self._failed("did not print an ExecCredential in JSON; run it to see its output") from None
-        if answer.fields.get("apiVersion") != version:
-            raise self._failed(f"did not answer in {version}; update it, or correct apiVersion")
-        whole = bool(issued.certificate) == bool(issued.key) and is_one_word(issued.token)
-        if not whole or not (issued.token or issued.key):
-            raise self._failed("printed neither a token nor a certificate with its key; log in again")
+            raise self._error("did not print an ExecCredential in JSON; run it to see its output") from None
+        if credential.fields.get("apiVersion") != version:
+            raise self._error(f"did not answer in {version}; update it, or correct apiVersion")
+        is_paired = bool(issued.certificate) == bool(issued.key)
+        is_empty = not issued.token and not issued.key
+        if is_empty or not is_paired or not is_one_word(issued.token):
+            raise self._error("printed neither a token nor a certificate with its key; log in again")
         return issued
 
 
@@ -127,9 +134,11 @@ def plugin_of(user: Entry, cluster: Entry, authority: bytes) -> Plugin | None:
     variables = {item.text("name"): item.text("value") for item in entry.parts("env")}
     if any(not name or "=" in name for name in variables):
         raise entry.refused("env", "give each variable a name without '='")
+    if os.sep in program:
+        program = str(entry.path("command"))
     return Plugin(
         entry=entry,
-        command=(str(entry.path("command")) if os.sep in program else program, *entry.texts("args")),
+        command=(program, *entry.texts("args")),
         variables=variables,
         mode=mode,
         spec={"cluster": _cluster_info(cluster, authority)} if entry.flag("provideClusterInfo") else {},
@@ -138,7 +147,7 @@ def plugin_of(user: Entry, cluster: Entry, authority: bytes) -> Plugin | None:
 
 def _cluster_info(cluster: Entry, authority: bytes) -> Any:
     """Return `spec.cluster` of the ExecCredential: the facts about the cluster that a plugin gets."""
-    info = {field: cluster.fields[field] for field in _TOLD if cluster.fields.get(field)}
+    info = {field: cluster.fields[field] for field in _CLUSTER_INFO_FIELDS if cluster.fields.get(field)}
     if authority:
         info["certificate-authority-data"] = base64.b64encode(authority).decode()
     extensions = {item.text("name"): item.fields.get("extension") for item in cluster.parts("extensions")}

@@ -1,6 +1,5 @@
 """The proxy for a server, by the rules of Go's net/http (golang.org/x/net/http/httpproxy)."""
 
-import contextlib
 import ipaddress
 import os
 import re
@@ -48,10 +47,10 @@ def proxy_of_environment(server: str) -> str | None:
     """
     variable = f"{urlsplit(server).scheme}_proxy"
     proxy = os.environ.get(variable.upper()) or os.environ.get(variable)
-    listed = os.environ.get("NO_PROXY") or os.environ.get("no_proxy") or ""
+    no_proxy = os.environ.get("NO_PROXY") or os.environ.get("no_proxy") or ""
     host, port = host_and_port(server)
-    direct = (entry.strip() for entry in listed.lower().split(","))
-    if not proxy or is_loopback(server) or any(_matches(entry, host, port) for entry in direct):
+    exemptions = (entry.strip() for entry in no_proxy.lower().split(","))
+    if not proxy or is_loopback(server) or any(_matches(entry, host, port) for entry in exemptions):
         return None
     url = proxy if "://" in proxy else f"http://{proxy}"
     if not is_proxy_url(url):
@@ -64,16 +63,23 @@ def _matches(entry: str, host: str, port: int) -> bool:
     """Whether a NO_PROXY entry covers a server: `*`, a network, or an address or domain (port optional)."""
     if entry == "*":
         return True
-    if parts := _WITH_PORT.fullmatch(entry):
-        if parts[2] not in ("", str(port)):
+    if with_port := _WITH_PORT.fullmatch(entry):
+        entry_host, entry_port = with_port.groups()
+        if entry_port not in ("", str(port)):
             return False
-        entry = parts[1].strip("[]")
+        entry = entry_host.strip("[]")
     try:
         address = ipaddress.ip_address(host)
     except ValueError:
-        domain = entry[1:] if entry.startswith("*.") else entry
-        # `.example.com` covers only the subdomains; `example.com` also itself.
-        return bool(domain) and (host == domain or host.endswith(f".{domain.removeprefix('.')}"))
-    with contextlib.suppress(ValueError):
-        return (getattr(address, "ipv4_mapped", None) or address) in ipaddress.ip_network(entry, strict=False)
-    return False
+        return _is_in_domain(host, entry)
+    try:
+        network = ipaddress.ip_network(entry, strict=False)
+    except ValueError:
+        return False
+    return (getattr(address, "ipv4_mapped", None) or address) in network
+
+
+def _is_in_domain(host: str, pattern: str) -> bool:
+    """`.example.com` and `*.example.com` cover only the subdomains; `example.com` also itself."""
+    domain = pattern.removeprefix("*") if pattern.startswith("*.") else pattern
+    return bool(domain) and (host == domain or host.endswith(f".{domain.removeprefix('.')}"))

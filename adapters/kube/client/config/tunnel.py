@@ -9,11 +9,16 @@ from urllib.parse import unquote_to_bytes, urlsplit
 
 from fivespot.adapters.kube.client.config.proxy import host_and_port
 
-_ANONYMOUS: Final = b"\x05\x00"
-_PASSWORD: Final = b"\x05\x02"
+_OFFER_ANONYMOUS: Final = b"\x05\x01\x00"
+_OFFER_ANONYMOUS_OR_PASSWORD: Final = b"\x05\x02\x00\x02"
+_LOGIN_VERSION: Final = b"\x01"
+_CONNECT_BY_NAME: Final = b"\x05\x01\x00\x03"
+_PORT_BYTES: Final = 2
+_CHOSE_ANONYMOUS: Final = b"\x05\x00"
+_CHOSE_PASSWORD: Final = b"\x05\x02"
 _ADDRESS_BYTES: Final = {1: 4, 4: 16}
 """The size of an IPv4 and an IPv6 address, by its SOCKS5 type. A host name begins with its length."""
-_LONGEST: Final = 255
+_MAX_FIELD_BYTES: Final = 255
 
 
 def is_socks(proxy: str) -> bool:
@@ -29,19 +34,20 @@ def open_tunnel(proxy: str, server: str, seconds: float) -> socket.socket:
     """
     parts = urlsplit(proxy)
     host, port = host_and_port(server)
-    login = (
-        [unquote_to_bytes(text or "") for text in (parts.username, parts.password)] if parts.username else []
-    )
-    opened = socket.create_connection(host_and_port(proxy), seconds)
+    login = []
+    if parts.username:
+        login = [unquote_to_bytes(parts.username), unquote_to_bytes(parts.password or "")]
+    handshake = _socks_handshake if is_socks(proxy) else _http_handshake
+    connection = socket.create_connection(host_and_port(proxy), seconds)
     try:
-        (_ask_socks if is_socks(proxy) else _ask_http)(opened, host.encode("idna"), port, login)
+        handshake(connection, host.encode("idna"), port, login)
     except BaseException:
-        opened.close()
+        connection.close()
         raise
-    return opened
+    return connection
 
 
-def _ask_http(proxy: socket.socket, host: bytes, port: int, login: list[bytes]) -> None:
+def _http_handshake(proxy: socket.socket, host: bytes, port: int, login: list[bytes]) -> None:
     """Make an HTTP proxy connect to the server, with CONNECT."""
     target = (b"[%b]:%d" if b":" in host else b"%b:%d") % (host, port)
     header = b"Proxy-Authorization: Basic %b\r\n" % base64.b64encode(b":".join(login)) if login else b""
@@ -51,24 +57,27 @@ def _ask_http(proxy: socket.socket, host: bytes, port: int, login: list[bytes]) 
     _require(response.status == HTTPStatus.OK, f"answers {response.status} {response.reason}")
 
 
-def _ask_socks(proxy: socket.socket, host: bytes, port: int, login: list[bytes]) -> None:
+def _socks_handshake(proxy: socket.socket, host: bytes, port: int, login: list[bytes]) -> None:
     """Make a SOCKS5 proxy connect to the server, after a login if it asks for one."""
-    proxy.sendall(b"\x05\x02\x00\x02" if login else b"\x05\x01\x00")
+    proxy.sendall(_OFFER_ANONYMOUS_OR_PASSWORD if login else _OFFER_ANONYMOUS)
     method = _receive(proxy, 2)
-    if method == _PASSWORD and login:
-        proxy.sendall(b"\x01" + b"".join(map(_counted, login)))
-        _require(_receive(proxy, 2)[1] == 0, "refuses the user or the password")
+    if method == _CHOSE_PASSWORD and login:
+        proxy.sendall(_LOGIN_VERSION + b"".join(map(_length_prefixed, login)))
+        _version, login_code = _receive(proxy, 2)
+        _require(login_code == 0, "refuses the user or the password")
     else:
-        _require(method == _ANONYMOUS, "needs a login, or does not speak SOCKS5")
-    proxy.sendall(b"\x05\x01\x00\x03" + _counted(host) + port.to_bytes(2))
-    _, code, _, kind = _receive(proxy, 4)
+        _require(method == _CHOSE_ANONYMOUS, "needs a login, or does not speak SOCKS5")
+    proxy.sendall(_CONNECT_BY_NAME + _length_prefixed(host) + port.to_bytes(_PORT_BYTES))
+    _version, code, _reserved, address_type = _receive(proxy, 4)
     _require(code == 0, f"does not reach the server (SOCKS5 reply {code})")
-    _receive(proxy, (_ADDRESS_BYTES.get(kind) or _receive(proxy, 1)[0]) + 2)
+    # Skip the rest of the reply: the proxy's own address and port.
+    address_bytes = _ADDRESS_BYTES.get(address_type) or _receive(proxy, 1)[0]
+    _receive(proxy, address_bytes + _PORT_BYTES)
 
 
-def _counted(text: bytes) -> bytes:
+def _length_prefixed(text: bytes) -> bytes:
     """Return the bytes with a length byte in front, as SOCKS5 encodes names and passwords."""
-    _require(len(text) <= _LONGEST, f"takes names and passwords of at most {_LONGEST} bytes")
+    _require(len(text) <= _MAX_FIELD_BYTES, f"takes names and passwords of at most {_MAX_FIELD_BYTES} bytes")
     return bytes([len(text)]) + text
 
 
@@ -82,7 +91,7 @@ def _receive(proxy: socket.socket, count: int) -> bytes:
     return received
 
 
-def _require(holds: object, otherwise: str) -> None:
-    """Raise ConnectionError unless `holds` is true. `otherwise` says what the proxy did wrong."""
-    if not holds:
-        raise ConnectionError(f"the proxy {otherwise}")
+def _require(condition: object, complaint: str) -> None:
+    """Raise ConnectionError unless `condition` is true."""
+    if not condition:
+        raise ConnectionError(f"the proxy {complaint}")
