@@ -20,8 +20,8 @@ async def release(gateway: Gateway, resource: Resource, machine: Object, warn: C
     the user may not orphan.
     """
 
-    async def drop_finalizer(found: Object) -> None:
-        if patch := finalizer_patch(found):
+    async def drop_finalizer(body: Object) -> None:
+        if patch := finalizer_patch(body):
             await gateway.merge_patch(resource, namespace, name, patch)
 
     meta = machine["metadata"]
@@ -29,18 +29,20 @@ async def release(gateway: Gateway, resource: Resource, machine: Object, warn: C
     name = meta["name"]
     try:
         # First, so that an interruption loses no Machine. Then again: a controller may have adopted it.
-        for problem in await _disown(gateway, machine):
+        for problem in await _orphan_dependents(gateway, machine):
             warn(problem)
-        found = await gateway.delete(resource, namespace, name, meta["uid"], propagation=propagation(machine))
-        await _disown(gateway, machine)
-        if found is not None:
-            await despite_conflicts(gateway, resource, found, drop_finalizer)
+        terminating = await gateway.delete(
+            resource, namespace, name, meta["uid"], propagation=propagation(machine)
+        )
+        await _orphan_dependents(gateway, machine)
+        if terminating is not None:
+            await despite_conflicts(gateway, resource, terminating, drop_finalizer)
     except NotFound as error:
         if error.kind_not_served:
             raise
 
 
-async def _disown(gateway: Gateway, machine: Object) -> list[str]:
+async def _orphan_dependents(gateway: Gateway, machine: Object) -> list[str]:
     """Remove the owner reference to a ScheduledMachine from the objects that have to outlive it.
 
     The garbage collector would orphan them too, but misses kinds that are new.
@@ -70,13 +72,13 @@ async def wait_until_gone(
 ) -> list[Object]:
     """Wait until the objects are gone, and return those that still exist after this time."""
     uids = {each["metadata"]["uid"] for each in machines}
-    for waited in itertools.count():
-        found = await gateway.list(resource, namespace)
-        left = [each for each in found.each() if each["metadata"]["uid"] in uids]
-        if not left or waited >= seconds:
+    for waited_seconds in itertools.count():
+        listed = await gateway.list(resource, namespace)
+        remaining = [each for each in listed.each() if each["metadata"]["uid"] in uids]
+        if not remaining or waited_seconds >= seconds:
             break
         await asyncio.sleep(1)
-    return left
+    return remaining
 
 
 async def clean_nodes(

@@ -34,17 +34,17 @@ async def connection(gateway: Gateway) -> CheckResult:
     begun = time.monotonic()
     try:
         version = (await gateway.version()).get("gitVersion")
-        took = time.monotonic() - begun
-        who = await identity(gateway)
+        seconds = time.monotonic() - begun
+        user = await identity(gateway)
     except Unauthorized as error:
         return failed(_SUBJECT, f"{gateway.server} refuses the credentials: {error.message}", error.advice())
     except Unavailable as error:
-        return await _failed_step(gateway.server, error)
+        return await _diagnose_unreachable(gateway.server, error)
     except ApiError as error:
         return failed(_SUBJECT, str(error), error.advice() or "does the kubeconfig have the right address?")
     return ok(
         _SUBJECT,
-        f"{gateway.server} is Kubernetes {version}, and answers {who} in {1000 * took:.0f} ms",
+        f"{gateway.server} is Kubernetes {version}, and answers {user} in {1000 * seconds:.0f} ms",
     )
 
 
@@ -57,7 +57,7 @@ async def identity(gateway: Gateway) -> str:
     return str(review.get("status", {}).get("userInfo", {}).get("username", "an unknown user"))
 
 
-async def _failed_step(server: str, error: Unavailable) -> CheckResult:
+async def _diagnose_unreachable(server: str, error: Unavailable) -> CheckResult:
     """Find the step at which a server cannot be reached: DNS, TCP, TLS or HTTP."""
     parts = urlsplit(server)
     host = parts.hostname or ""
@@ -79,7 +79,7 @@ async def _failed_step(server: str, error: Unavailable) -> CheckResult:
     except OSError as refused:
         fix = "is the server up, and is the port right?"
         return failed(_SUBJECT, f"TCP: {host} port {port}: {refused.strerror or refused}", fix)
-    if _is_tls(error):
+    if _is_tls_error(error):
         fix = (
             "is certificate-authority-data in the kubeconfig that of this server, "
             "and is its certificate valid today?"
@@ -89,7 +89,7 @@ async def _failed_step(server: str, error: Unavailable) -> CheckResult:
     return failed(_SUBJECT, f"HTTP: {error.message}", fix)
 
 
-def _is_tls(error: BaseException | None) -> bool:
+def _is_tls_error(error: BaseException | None) -> bool:
     """Return whether an error, or any error that caused it, is a TLS error."""
     while error is not None:
         if isinstance(error, ssl.SSLError):
@@ -120,21 +120,22 @@ async def permissions(
     """
     distinct = list(dict.fromkeys(rights))
     try:
-        me = await identity(gateway)
-        user = me if account is None else user_of(*account)
+        own_user = await identity(gateway)
+        user = own_user if account is None else user_of(*account)
         # A review of our own rights needs no permission.
-        other = None if user == me else account
-        granted = await asyncio.gather(*(_is_granted(gateway, right, other) for right in distinct))
+        other_account = None if user == own_user else account
+        granted = await asyncio.gather(*(_is_granted(gateway, right, other_account) for right in distinct))
     except ApiError as error:
         return [unread(subject, error)]
     denied = [right for right, allowed in zip(distinct, granted, strict=True) if not allowed]
     if not denied:
         return [ok(subject, f"all {len(distinct)} are granted to {user}")]
-    return [
-        found(subject, f"{user} {missing}" if other else missing, remedy or fix)
-        for found, optional in ((failed, False), (warning, True))
-        for missing, fix in denials(right for right in denied if bool(right.loss) is optional)
-    ]
+    required = [right for right in denied if not right.loss]
+    optional = [right for right in denied if right.loss]
+    prefix = f"{user} " if other_account else ""
+    failures = [failed(subject, prefix + missing, remedy or fix) for missing, fix in denials(required)]
+    warnings = [warning(subject, prefix + missing, remedy or fix) for missing, fix in denials(optional)]
+    return failures + warnings
 
 
 async def _is_granted(gateway: Gateway, right: Right, account: tuple[str, str] | None) -> bool:
@@ -153,9 +154,10 @@ async def _is_granted(gateway: Gateway, right: Right, account: tuple[str, str] |
     }
     spec: dict[str, object] = {"resourceAttributes": attributes}
     if account is not None:
+        namespace, name = account
         # The server does not add the groups of the user, and a role may be bound to one of them.
-        groups = ["system:authenticated", "system:serviceaccounts", f"system:serviceaccounts:{account[0]}"]
-        spec |= {"user": user_of(*account), "groups": groups}
+        groups = ["system:authenticated", "system:serviceaccounts", f"system:serviceaccounts:{namespace}"]
+        spec |= {"user": user_of(namespace, name), "groups": groups}
     review = await gateway.create(_ACCESS if account is None else _ACCESS_OF_OTHERS, None, {"spec": spec})
     return review.get("status", {}).get("allowed") is True
 

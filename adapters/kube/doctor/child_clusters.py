@@ -29,22 +29,23 @@ async def child_clusters(
     management: Gateway, machines: list[MachineView], *, allow_local: bool
 ) -> list[CheckResult]:
     """Check the Secret, the connection and the permissions of each cluster that machines join."""
-    users: dict[ChildKey, list[MachineView]] = {}
+    by_cluster: dict[ChildKey, list[MachineView]] = {}
     for machine in machines:
-        if machine.intent.cluster_name or (machine.intent.node_name and not machine.intent.in_own_cluster):
-            users.setdefault(child_key(machine), []).append(machine)
+        lends_foreign_node = machine.intent.node_name and not machine.intent.in_own_cluster
+        if machine.intent.cluster_name or lends_foreign_node:
+            by_cluster.setdefault(child_key(machine), []).append(machine)
     slots = asyncio.Semaphore(_AT_ONCE)
 
-    async def one(key: ChildKey) -> list[CheckResult]:
+    async def check(key: ChildKey) -> list[CheckResult]:
         async with slots:
-            return await _child(management, key, users[key], allow_local=allow_local)
+            return await _check_child_cluster(management, key, by_cluster[key], allow_local=allow_local)
 
-    keys = sorted(users, key=lambda key: (key.namespace, key.secret, key.entry))
-    results = await asyncio.gather(*map(one, keys))
+    keys = sorted(by_cluster, key=lambda key: (key.namespace, key.secret, key.entry))
+    results = await asyncio.gather(*map(check, keys))
     return [finding for findings in results for finding in findings]
 
 
-async def _child(
+async def _check_child_cluster(
     management: Gateway, key: ChildKey, machines: list[MachineView], *, allow_local: bool
 ) -> list[CheckResult]:
     """Check one child cluster: its Secret, the connection, the permissions, the policies and the Nodes."""
@@ -55,21 +56,23 @@ async def _child(
         return [unread(subject, error)]
     # A tenant may have written anything there. The other child clusters are checked in any case.
     except Exception as error:  # noqa: BLE001
-        known = error if isinstance(error, FivespotError) else None
-        why = unreachable(known, str(error) or type(error).__name__)
+        own_error = error if isinstance(error, FivespotError) else None
+        failure = unreachable(own_error, str(error) or type(error).__name__)
         fix = "put a kubeconfig with inline credentials there, as Cluster API does"
-        users = counted(len(machines), "machine needs", "machines need")
-        return [failed(subject, f"{why.reason}: {why.why}; {users} it", fix)]
+        machines_need = counted(len(machines), "machine needs", "machines need")
+        return [failed(subject, f"{failure.reason}: {failure.why}; {machines_need} it", fix)]
     async with gateway:
         reached = attrs.evolve(await connection(gateway), subject=subject)
         if reached.level is CheckLevel.FAILED:
             return [reached]
-        found = await permissions(gateway, on_nodes(machines), f"permissions by {subject}")
+        findings = await permissions(gateway, on_nodes(machines), f"permissions by {subject}")
         if any(machine.intent.reclaim_enabled for machine in machines):
-            policies = f"{admission.SUBJECT} by {subject}"
-            found += await admission_policies(gateway, admission.IN_CHILD, policies, as_controller=True)
-        found += await users_of_nodes(gateway, machines, f" by {subject}")
-    return [reached, *found]
+            policies_subject = f"{admission.SUBJECT} by {subject}"
+            findings += await admission_policies(
+                gateway, admission.IN_CHILD, policies_subject, as_controller=True
+            )
+        findings += await users_of_nodes(gateway, machines, f" by {subject}")
+    return [reached, *findings]
 
 
 async def child_gateway(management: Gateway, key: ChildKey, *, allow_local: bool) -> Gateway:

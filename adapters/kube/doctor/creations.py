@@ -32,18 +32,23 @@ async def try_creations(
         return [unread(_SUBJECT, error)]
     # A refusal of our own user says nothing about a spec.
     rights = [Right(kind.group, kind.plural, "create") for kind in (capi, *embedded)]
-    access, *_ = await permissions(gateway, rights, _SUBJECT)
-    if access.level is not CheckLevel.OK:
+    first_access_result, *_ = await permissions(gateway, rights, _SUBJECT)
+    if first_access_result.level is not CheckLevel.OK:
         fix = "run the command as an administrator"
-        return [warning(_SUBJECT, f"skipped for this user: {access.message}", fix)]
+        return [warning(_SUBJECT, f"skipped for this user: {first_access_result.message}", fix)]
     valid = [machine for machine in machines if machine.spec is not None and not machine.metadata.deleting]
-    found: list[CheckResult] = []
+    problems: list[CheckResult] = []
     for start in range(0, len(valid), _AT_ONCE):
         batch = valid[start : start + _AT_ONCE]
         results = await asyncio.gather(*(dry_run(gateway, machine, capi.version, now) for machine in batch))
-        found += filter(None, map(dry_run_problem, batch, results))
-        rest = len(valid) - start - len(batch)
+        problems += filter(None, map(dry_run_problem, batch, results))
+        untried_count = len(valid) - start - len(batch)
         # A webhook that hangs would cost a time-out for every machine of the fleet.
-        if rest and all(result.reason == reasons.DRY_RUN_UNANSWERED for result in results):
-            return [*found, warning(_SUBJECT, f"skipped for {counted(rest, 'more machine')}", "try again")]
-    return found or [ok(_SUBJECT, f"the API server accepts the objects of {counted(len(valid), 'machine')}")]
+        if untried_count and all(result.reason == reasons.DRY_RUN_UNANSWERED for result in results):
+            return [
+                *problems,
+                warning(_SUBJECT, f"skipped for {counted(untried_count, 'more machine')}", "try again"),
+            ]
+    return problems or [
+        ok(_SUBJECT, f"the API server accepts the objects of {counted(len(valid), 'machine')}")
+    ]

@@ -84,65 +84,53 @@ class Examination:
     async def sections(self) -> AsyncIterator[Section]:
         """Run all checks of `5spot doctor`, and yield each section of the report as soon as it is done.
 
-        An unreachable server gives only the first section. Permissions are checked for the controller's
-        ServiceAccount, `other`. That is None, for our own user, if we impersonate or find no such account.
+        An unreachable server gives only the first section.
         """
         reached = await connection(self.gateway)
         if reached.level is CheckLevel.FAILED:
             yield Section(title="management cluster", findings=(reached,))
             return
-        in_sandbox = await sandbox_time(self.gateway)
-        now = in_sandbox or self.installation.clock.now()
-        machines, problems = await self._machines()
+        sandbox_now = await sandbox_time(self.gateway)
+        in_sandbox = sandbox_now is not None
+        now = sandbox_now or self.installation.clock.now()
+        machines, read_problems = await self._read_machines()
         in_service = [machine for machine in machines if not is_switched_off(machine)]
-        schedules = [machine.intent.schedule for machine in in_service]
-        needed = {SCHEDULED_MACHINE.name, *(schedule.kind for schedule in schedules if schedule is not None)}
-        known = [
-            await examine_kind(self.gateway, kind, needed=kind.name in needed) for kind in kinds(self.allowed)
-        ]
-        here = [machine for machine in machines if machine.intent.in_own_cluster]
-        running = Running([_SANDBOX]) if in_sandbox else await self.installation.running(here)
-        yield Section(title="management cluster", findings=(reached, *known, *running.findings))
-        findings = [*problems, *checks.specs(machines)]
+        own_kinds = await self._check_own_kinds(in_service)
+        in_own_cluster = [machine for machine in machines if machine.intent.in_own_cluster]
+        running = Running([_SANDBOX]) if in_sandbox else await self.installation.running(in_own_cluster)
+        yield Section(title="management cluster", findings=(reached, *own_kinds, *running.findings))
+
+        findings = [*read_problems, *checks.specs(machines)]
         if not findings:
             findings = [ok("ScheduledMachines", f"{counted(len(machines), 'machine')}, all valid")]
-        providers = await self._providers(in_service)
-        placed = [Machine(view=machine) for machine in machines]
-        # The next section reports it if the objects of Cluster API cannot be read.
-        pauses, _ = await read_pauses(self.gateway, placed)
-        findings += fleet_health.problems((each.with_pauses(pauses) for each in placed), providers, now)
+        providers = await self._read_providers(in_service)
+        findings += await self._check_health(machines, providers, now)
         findings += plain_nodes.agents(in_service)
         if not in_sandbox:
-            findings += await self._outages(machines)
+            findings += await self._check_outages(machines)
         yield Section(title="machines", findings=tuple(shortened(findings)))
-        of_capi = [machine for machine in machines if not machine.intent.node_name]
-        needs_capi = bool(of_capi) or not machines
-        other = (
-            None
-            if running.account is None or self.installation.impersonating
-            else (self.installation.namespace, running.account)
-        )
-        capi, made_of = (
-            await self._cluster_api(of_capi, now, other) if needs_capi else ([_NO_CLUSTER_API], set())
-        )
-        if of_capi:
-            capi += await try_creations(self.gateway, of_capi, made_of, now)
-        yield Section(title="Cluster API", findings=tuple(shortened(capi)))
+
+        account = self._account_to_check(running)
+        findings, embedded = await self._check_cluster_api_if_needed(machines, now, account)
+        yield Section(title="Cluster API", findings=tuple(shortened(findings)))
+
         # A machine with spec.node keeps its Node closed, also while it is switched off.
-        at_work = [
+        managed = [
             machine for machine in machines if machine.intent.node_name or not is_switched_off(machine)
         ]
-        yield Section(title="permissions", findings=tuple(await self._permissions(at_work, made_of, other)))
+        findings = await self._check_permissions(managed, embedded, account)
+        yield Section(title="permissions", findings=tuple(findings))
+
         if in_service:
             yield Section(title="schedules", findings=tuple(shortened(checks.providers(providers, now))))
-        if here:
-            on_own = await self._own_nodes(here, other, running)
-            yield Section(title="Nodes of this cluster", findings=tuple(on_own))
-        if elsewhere := [machine for machine in at_work if not machine.intent.in_own_cluster]:
-            children = await child_clusters(
-                self.gateway, elsewhere, allow_local=self.allow_local or bool(in_sandbox)
-            )
-            yield Section(title="child clusters", findings=tuple(children))
+        if in_own_cluster:
+            findings = await self._check_own_nodes(in_own_cluster, account, running)
+            yield Section(title="Nodes of this cluster", findings=tuple(findings))
+        in_child_clusters = [machine for machine in managed if not machine.intent.in_own_cluster]
+        if in_child_clusters:
+            allow_local = self.allow_local or in_sandbox
+            findings = await child_clusters(self.gateway, in_child_clusters, allow_local=allow_local)
+            yield Section(title="child clusters", findings=tuple(findings))
 
     async def roles(self) -> list[dict[str, Any]]:
         """Return the Roles that let the controller read the kubeconfigs of the machines' present clusters.
@@ -150,7 +138,7 @@ class Examination:
         Raises:
             FivespotError: the machines could not be read.
         """
-        machines = (await self._all(machines_stream(self.allowed))).values()
+        machines = (await self._read_all(machines_stream(self.allowed))).values()
         keys = [child_key(known.value) for known in machines if isinstance(known, Present)]
         try:
             name = controller_account(await self.installation.deployments())
@@ -163,35 +151,72 @@ class Examination:
         }
         return kubeconfig_roles([(key.namespace, key.secret) for key in keys if key.secret], account)
 
+    def _account_to_check(self, running: Running) -> tuple[str, str] | None:
+        """Return namespace and name of the controller's ServiceAccount; None to check our own user."""
+        if running.account is None or self.installation.impersonating:
+            return None
+        return self.installation.namespace, running.account
+
     # The machines
 
-    async def _outages(self, machines: list[MachineView]) -> list[CheckResult]:
+    async def _check_own_kinds(self, machines: list[MachineView]) -> list[CheckResult]:
+        """Check that the cluster serves each kind of 5-Spot. The machines decide which kinds are needed."""
+        schedules = [machine.intent.schedule for machine in machines]
+        needed = {SCHEDULED_MACHINE.name, *(schedule.kind for schedule in schedules if schedule is not None)}
+        return [
+            await examine_kind(self.gateway, kind, needed=kind.name in needed) for kind in kinds(self.allowed)
+        ]
+
+    async def _check_health(
+        self, views: list[MachineView], providers: checks.Providers, now: datetime
+    ) -> list[CheckResult]:
+        """Return the problems in the machines' statuses, and their pauses in Cluster API."""
+        machines = [Machine(view=view) for view in views]
+        # The next section reports it if the objects of Cluster API cannot be read.
+        pauses, _ = await read_pauses(self.gateway, machines)
+        return list(fleet_health.problems((each.with_pauses(pauses) for each in machines), providers, now))
+
+    async def _check_outages(self, machines: list[MachineView]) -> list[CheckResult]:
         """Return a result for each stopped provider, and each owner whose request is not answered.
 
         What cannot be read is left out here: other sections report that.
         """
-        found = await read_outages(
+        outages = await read_outages(
             self.gateway, machines, self.installation.namespace, self.installation.lease
         )
-        found = await with_waiting_owners(self.gateway, machines, found, allow_local=self.allow_local)
-        return [*found.no_provider, *(each.finding for each in found.waiting)]
+        outages = await with_waiting_owners(self.gateway, machines, outages, allow_local=self.allow_local)
+        return [*outages.no_provider, *(each.finding for each in outages.waiting)]
 
-    async def _machines(self) -> tuple[list[MachineView], list[CheckResult]]:
+    async def _read_machines(self) -> tuple[list[MachineView], list[CheckResult]]:
         """Return all ScheduledMachines that can be decoded, and check results for those that cannot.
 
         If the list fails, return no machines and one warning.
         """
         try:
-            found = (await self._all(machines_stream(self.allowed))).values()
+            listed = (await self._read_all(machines_stream(self.allowed))).values()
         except FivespotError as error:
             return [], [unread("ScheduledMachines", error)]
         fix = "correct it; until then, the controller ignores it"
-        problems = [failed("ScheduledMachines", one.why, fix) for one in found if isinstance(one, Unknown)]
-        return [one.value for one in found if isinstance(one, Present)], problems
+        problems = [
+            failed("ScheduledMachines", known.why, fix) for known in listed if isinstance(known, Unknown)
+        ]
+        return [known.value for known in listed if isinstance(known, Present)], problems
 
     # Cluster API, and the kinds that machines embed
 
-    async def _cluster_api(
+    async def _check_cluster_api_if_needed(
+        self, machines: list[MachineView], now: datetime, account: tuple[str, str] | None
+    ) -> tuple[list[CheckResult], set[Resource]]:
+        """Run `_check_cluster_api` and the dry runs, unless there are machines and all have `spec.node`."""
+        capi_machines = [machine for machine in machines if not machine.intent.node_name]
+        if machines and not capi_machines:
+            return [_NO_CLUSTER_API], set()
+        findings, embedded = await self._check_cluster_api(capi_machines, now, account)
+        if capi_machines:
+            findings += await try_creations(self.gateway, capi_machines, embedded, now)
+        return findings, embedded
+
+    async def _check_cluster_api(
         self, machines: list[MachineView], now: datetime, account: tuple[str, str] | None
     ) -> tuple[list[CheckResult], set[Resource]]:
         """Check that Cluster API is installed and working, and serves the kinds that the machines embed.
@@ -204,11 +229,11 @@ class Examination:
         try:
             capi = await self.gateway.resolve(CAPI_MACHINES.group, CAPI_MACHINES.kind, CAPI_MACHINES.version)
             findings.append(ok("Machine", f"{capi.api_version} is served"))
-            seen = (await self._all(CAPI_MACHINES)).values()
-            ours = [known.value for known in seen if isinstance(known, Present)]
-            findings.append(checks.cluster_api_acts(ours, now))
+            listed = (await self._read_all(CAPI_MACHINES)).values()
+            capi_machines = [known.value for known in listed if isinstance(known, Present)]
+            findings.append(checks.cluster_api_acts(capi_machines, now))
             in_service = (each for each in machines if not is_switched_off(each))
-            findings += checks.clusters(in_service, await self._all(CLUSTERS))
+            findings += checks.clusters(in_service, await self._read_all(CLUSTERS))
         except KindNotServed as error:
             # Only a controller that may lend the Nodes of its own cluster is of use without Cluster API.
             rights = await permissions(self.gateway, FOR_PLAIN_NODES, "permissions", account)
@@ -216,15 +241,15 @@ class Examination:
             findings.append(checks.cluster_api_missing(str(error), needed=needed))
         except FivespotError as error:
             findings.append(unread("Cluster API", error))
-        in_use: set[Resource] = set()
-        for (api_version, kind), count in sorted(_made_of(machines).items()):
-            findings.append(await self._ingredient(api_version, kind, count, in_use))
-        return findings, in_use
+        embedded: set[Resource] = set()
+        for (api_version, kind), count in sorted(_count_embedded_kinds(machines).items()):
+            findings.append(await self._check_embedded_kind(api_version, kind, count, embedded))
+        return findings, embedded
 
-    async def _ingredient(
-        self, api_version: str, kind: str, count: int, in_use: set[Resource]
+    async def _check_embedded_kind(
+        self, api_version: str, kind: str, machine_count: int, embedded: set[Resource]
     ) -> CheckResult:
-        """Check that the cluster serves a kind that `count` machines embed, and add it to `in_use`.
+        """Check that the cluster serves a kind that `machine_count` machines embed, and add it to `embedded`.
 
         The kind is a bootstrap or infrastructure kind. Also check its version, and that its CRD follows
         Cluster API's contract.
@@ -233,48 +258,51 @@ class Examination:
         subject = f"{kind} of {group}"
         try:
             resource = await self.gateway.resolve(group, kind, version)
-            in_use.add(resource)
-            definition = await _definition(self.gateway, resource)
+            embedded.add(resource)
+            definition = await _read_crd(self.gateway, resource)
         except KindNotServed as error:
-            text = f"{counted(count, 'machine needs', 'machines need')} it: {error}"
+            text = f"{counted(machine_count, 'machine needs', 'machines need')} it: {error}"
             return failed(subject, text, "install the provider: clusterctl init")
         except ApiError as error:
             return unread(subject, error)
         if resource.version != version:
+            machines_ask = counted(machine_count, "machine asks", "machines ask")
             return failed(
                 subject,
-                f"{counted(count, 'machine asks', 'machines ask')} for {version}, which is not served",
+                f"{machines_ask} for {version}, which is not served",
                 f"change apiVersion in their specs to {resource.api_version}, and check the fields beside it",
             )
-        lacking = checks.contract(definition) if definition is not None else None
-        users = counted(count, "machine uses", "machines use")
-        return lacking or ok(subject, f"{resource.api_version} is served, and {users} it")
+        contract_problem = checks.contract(definition) if definition is not None else None
+        machines_use = counted(machine_count, "machine uses", "machines use")
+        return contract_problem or ok(subject, f"{resource.api_version} is served, and {machines_use} it")
 
-    async def _permissions(
-        self, machines: list[MachineView], made_of: set[Resource], account: tuple[str, str] | None
+    async def _check_permissions(
+        self, machines: list[MachineView], embedded: set[Resource], account: tuple[str, str] | None
     ) -> list[CheckResult]:
         """Check the permissions of the controller's account; without one, as in a terminal, check ours.
 
-        Only rights that the machines need are checked. `made_of` has the bootstrap and infrastructure kinds
+        Only rights that the machines need are checked. `embedded` has the bootstrap and infrastructure kinds
         that they embed. `account` is the namespace and name of the ServiceAccount.
         """
-        kinds = {(resource.group, resource.plural) for resource in made_of}
+        kinds = {(resource.group, resource.plural) for resource in embedded}
         kinds |= {(kind.group, kind.plural) for kind in KINDS if kind.group == PROVIDER_GROUP}
         secrets = {(key.namespace, key.secret) for key in map(child_key, machines) if key.secret}
         rights = (
             *controller(self.allowed, self.installation.namespace, self.installation.lease),
             *KUBECONFIGS,
         )
-        plain = bool(machines) and all(machine.intent.node_name for machine in machines)
-        wanted = [each for each in in_use(rights, kinds, secrets) if not (plain and each.group == CAPI_GROUP)]
+        only_plain_nodes = bool(machines) and all(machine.intent.node_name for machine in machines)
+        wanted = list(in_use(rights, kinds, secrets))
+        if only_plain_nodes:
+            wanted = [right for right in wanted if right.group != CAPI_GROUP]
         findings = await permissions(self.gateway, wanted, "permissions", account)
-        if not (made_of or plain):
+        if not (embedded or only_plain_nodes):
             groups = ", ".join(sorted(self.allowed.every))
             text = f"not checked for kinds of {groups}: no machine uses one"
             findings.append(ok("permissions", text))
         return findings
 
-    async def _own_nodes(
+    async def _check_own_nodes(
         self, machines: list[MachineView], account: tuple[str, str] | None, running: Running
     ) -> list[CheckResult]:
         """Check what the machines with Nodes in the controller's own cluster need there.
@@ -283,9 +311,9 @@ class Examination:
         and volumes on these Nodes, and that no pod of 5-Spot runs on a Node that may be lent. `running` says
         how 5-Spot is installed.
         """
-        found = await permissions(self.gateway, on_nodes(machines), "permissions", account, LEND_NODES)
+        findings = await permissions(self.gateway, on_nodes(machines), "permissions", account, LEND_NODES)
         if any(machine.intent.reclaim_enabled for machine in machines):
-            found += await admission_policies(
+            findings += await admission_policies(
                 self.gateway,
                 admission.IN_CHILD,
                 admission.SUBJECT,
@@ -293,38 +321,38 @@ class Examination:
                 # The policy comes with the manifests of the agent.
                 optional=running.outside and await lacks_agent_pods(self.gateway),
             )
-        found += await users_of_nodes(self.gateway, machines)
+        findings += await users_of_nodes(self.gateway, machines)
         if not running.outside:
-            found += await own_pods(self.gateway, self.installation.namespace, movable=running.movable)
-        return found
+            findings += await own_pods(self.gateway, self.installation.namespace, movable=running.movable)
+        return findings
 
     # Schedules
 
-    async def _providers(self, machines: list[MachineView]) -> checks.Providers:
+    async def _read_providers(self, machines: list[MachineView]) -> checks.Providers:
         """Read the providers of the machines, with one list request for each kind."""
-        wanted: dict[WatchSpec[Any], list[checks.ProviderKey]] = {}
+        keys_by_stream: dict[WatchSpec[Any], list[checks.ProviderKey]] = {}
         for machine in machines:
             stream = provider_stream(machine)
             reference = machine.intent.schedule
             if stream is not None and reference is not None:
-                wanted.setdefault(stream, []).append((machine.metadata.namespace, reference))
+                keys_by_stream.setdefault(stream, []).append((machine.metadata.namespace, reference))
         providers: dict[checks.ProviderKey, Known[ProviderView]] = {}
-        for stream, keys in wanted.items():
-            missing: Known[ProviderView] = Absent(live=True, why=reasons.PROVIDER_NOT_FOUND)
-            there: dict[Key, Known[ProviderView]] = {}
+        for stream, keys in keys_by_stream.items():
+            if_not_listed: Known[ProviderView] = Absent(live=True, why=reasons.PROVIDER_NOT_FOUND)
+            listed: dict[Key, Known[ProviderView]] = {}
             try:
-                there = await self._all(stream)
+                listed = await self._read_all(stream)
             except KindNotServed:
-                missing = Absent(live=True, why=reasons.PROVIDER_CRD_NOT_INSTALLED)
+                if_not_listed = Absent(live=True, why=reasons.PROVIDER_CRD_NOT_INSTALLED)
             except FivespotError as error:
-                missing = Unknown(reasons.PROVIDER_UNREADABLE, str(error))
+                if_not_listed = Unknown(reasons.PROVIDER_UNREADABLE, str(error))
             for namespace, reference in keys:
-                providers[namespace, reference] = there.get((namespace, reference.name), missing)
+                providers[namespace, reference] = listed.get((namespace, reference.name), if_not_listed)
         return providers
 
     # Reading
 
-    async def _all(self, stream: WatchSpec[T]) -> dict[Key, T]:
+    async def _read_all(self, stream: WatchSpec[T]) -> dict[Key, T]:
         """Return every object of a kind, as the controller's cache would keep it.
 
         Raises:
@@ -336,11 +364,14 @@ class Examination:
         return {key: stream.read(item, None) for item in listed.each() if (key := key_of(item)) is not None}
 
 
-def _made_of(machines: Iterable[MachineView]) -> Counter[tuple[str, str]]:
+def _count_embedded_kinds(machines: Iterable[MachineView]) -> Counter[tuple[str, str]]:
     """Return the API versions and kinds of the embedded specs, and how many machines use each."""
-    specs = [machine.spec for machine in machines if machine.spec is not None]
-    templates = (template for spec in specs for template in (spec.bootstrap_spec, spec.infrastructure_spec))
-    return Counter((template.api_version, template.kind) for template in templates)
+    counts: Counter[tuple[str, str]] = Counter()
+    for machine in machines:
+        if machine.spec is not None:
+            for template in (machine.spec.bootstrap_spec, machine.spec.infrastructure_spec):
+                counts[template.api_version, template.kind] += 1
+    return counts
 
 
 async def examine_kind(gateway: Gateway, kind: Kind, *, needed: bool) -> CheckResult:
@@ -351,7 +382,7 @@ async def examine_kind(gateway: Gateway, kind: Kind, *, needed: bool) -> CheckRe
     try:
         served = await gateway.resolve(kind.group, kind.name, kind.version)
         if served.version == kind.version:
-            return checks.kind_installed(kind, await _definition(gateway, served))
+            return checks.kind_installed(kind, await _read_crd(gateway, served))
     except KindNotServed:
         pass
     except ApiError as error:
@@ -359,7 +390,7 @@ async def examine_kind(gateway: Gateway, kind: Kind, *, needed: bool) -> CheckRe
     return checks.kind_missing(kind, needed=needed)
 
 
-async def _definition(gateway: Gateway, resource: Resource) -> Any:
+async def _read_crd(gateway: Gateway, resource: Resource) -> Any:
     """Return the CRD of a kind; None if we may not read it, or if the kind has none."""
     try:
         return await gateway.get(CRDS, None, resource.label)

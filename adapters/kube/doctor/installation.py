@@ -57,20 +57,21 @@ class InstallationCheck:
     lease: str
     impersonating: bool
 
-    async def running(self, here: list[MachineView]) -> Running:
+    async def running(self, machines: list[MachineView]) -> Running:
         """Check the Leases, Deployments and admission policies, and return how 5-Spot runs.
 
-        `here` has the machines that lend Nodes of this cluster.
+        `machines` are those that lend Nodes of this cluster.
         """
-        leaders = (await self._leader(), *await self._other_leaders())
-        installed = await self._workloads(here, has_leader=leaders[0].level is CheckLevel.OK)
+        leader = await self._check_leader()
+        other_leaders = await self._check_other_installations()
+        installed = await self._check_deployments(machines, has_leader=leader.level is CheckLevel.OK)
         policies = await admission_policies(
             self.gateway,
             admission.IN_MANAGEMENT,
             admission.SUBJECT,
             as_controller=await self.is_controller(),
         )
-        return attrs.evolve(installed, findings=[*installed.findings, *leaders, *policies])
+        return attrs.evolve(installed, findings=[*installed.findings, leader, *other_leaders, *policies])
 
     async def deployments(self) -> list[Deployment]:
         """Return the Deployments in the namespace."""
@@ -80,29 +81,31 @@ class InstallationCheck:
             return []
         return [read_deployment(item) for item in listed.each()]
 
-    async def _workloads(self, here: list[MachineView], *, has_leader: bool) -> Running:
+    async def _check_deployments(self, machines: list[MachineView], *, has_leader: bool) -> Running:
         """Check the Deployments of 5-Spot and whether a Node takes their pods; return how 5-Spot runs.
 
-        `here` has the machines that lend Nodes of this cluster. `has_leader` says whether a controller holds
+        `machines` are those that lend Nodes of this cluster. `has_leader` says whether a controller holds
         the Lease: it may run outside the cluster, without a Deployment.
         """
         try:
-            found = await self.deployments()
+            deployments = await self.deployments()
         except ApiError as error:
             if isinstance(error, Forbidden) and await self.is_controller():
                 return Running([ok("Deployments", "not checked: only other accounts may read them")])
             return Running([unread("Deployments", error)], CONTROLLER_ACCOUNT)
-        findings = list(replicas(found, self.namespace, has_leader=has_leader))
-        if not ours(found):
+        findings = list(replicas(deployments, self.namespace, has_leader=has_leader))
+        if not ours(deployments):
             return Running(findings, await self._service_account(), outside=True)
         try:
             nodes = list((await self.gateway.list(NODES)).each())
         except ApiError as error:
             return Running(
-                [*findings, unread("Nodes for the pods of 5-Spot", error)], controller_account(found)
+                [*findings, unread("Nodes for the pods of 5-Spot", error)], controller_account(deployments)
             )
-        unplaced = list(placement(found, nodes, {each.intent.node_name for each in here}, self.namespace))
-        return Running(findings + unplaced, controller_account(found), movable=not unplaced)
+        unplaced = list(
+            placement(deployments, nodes, {each.intent.node_name for each in machines}, self.namespace)
+        )
+        return Running(findings + unplaced, controller_account(deployments), movable=not unplaced)
 
     async def _service_account(self) -> str | None:
         """Return the controller's ServiceAccount if it runs as a systemd service of a host; else None.
@@ -117,14 +120,15 @@ class InstallationCheck:
 
     async def is_controller(self) -> bool:
         """Whether we act as the controller: by impersonation, or in a pod of its namespace."""
+        if self.impersonating:
+            return True
         try:
-            return self.impersonating or (await identity(self.gateway)).startswith(
-                user_of(self.namespace, "")
-            )
+            user = await identity(self.gateway)
         except ApiError:
             return False
+        return user.startswith(user_of(self.namespace, ""))
 
-    async def _leader(self) -> CheckResult:
+    async def _check_leader(self) -> CheckResult:
         """Check that a controller holds the leader election's Lease, and has renewed it in time."""
         name = f"{self.namespace}/{self.lease}"
         try:
@@ -136,21 +140,19 @@ class InstallationCheck:
         lasts = timedelta(seconds=lease.duration)
         return checks.leader(name, lease.holder, lease.renewed, lasts, self.clock.now())
 
-    async def _other_leaders(self) -> list[CheckResult]:
+    async def _check_other_installations(self) -> list[CheckResult]:
         """Look for the Leases of other installations, each of which has its own namespace."""
         try:
             listed = await self.gateway.list(LEASES, field_selector=f"metadata.name={self.lease}")
         except ApiError as error:
             return [unread("other installations", error)]
         leases = {str(item["metadata"]["namespace"]): read_lease(item) for item in listed.each()}
-        return [
-            failed(
-                f"Lease {namespace}/{self.lease}",
-                f"{lease.holder} is the leader in another namespace: 5-Spot is installed twice",
-                "uninstall one of the two",
-            )
-            for namespace, lease in leases.items()
-            if namespace != self.namespace
-            and checks.is_renewed(lease.renewed, timedelta(seconds=lease.duration), self.clock.now())
-            and lease.holder
-        ]
+        findings = []
+        for namespace, lease in leases.items():
+            if namespace == self.namespace:
+                continue
+            duration = timedelta(seconds=lease.duration)
+            if checks.is_renewed(lease.renewed, duration, self.clock.now()) and lease.holder:
+                text = f"{lease.holder} is the leader in another namespace: 5-Spot is installed twice"
+                findings.append(failed(f"Lease {namespace}/{self.lease}", text, "uninstall one of the two"))
+        return findings

@@ -44,10 +44,10 @@ async def read_obstacles_and_owners(
     allow_local: bool,
 ) -> Obstacles:
     """Return the result of `read_obstacles`, plus the owners whose requests wait because of an outage."""
-    found = await read_obstacles(gateway, machines, lease_namespace, lease)
+    obstacles = await read_obstacles(gateway, machines, lease_namespace, lease)
     views = [each.view for each in machines]
-    outages = await with_waiting_owners(gateway, views, found.outages, allow_local=allow_local)
-    return attrs.evolve(found, outages=outages)
+    outages = await with_waiting_owners(gateway, views, obstacles.outages, allow_local=allow_local)
+    return attrs.evolve(obstacles, outages=outages)
 
 
 async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pauses, list[CheckResult]]:
@@ -56,12 +56,12 @@ async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pa
     Cluster API does not act on paused objects, so a schedule has no effect there. The second result has a
     warning for each kind that cannot be read.
     """
-    views = [each.view for each in machines if not each.view.intent.node_name]
+    capi_users = [each.view for each in machines if not each.view.intent.node_name]
     pauses = Pauses()
-    unread = {}
-    lent = [each for each in views if is_lent(each.status)]
-    for kind, label, users in (("Cluster", None, views), ("Machine", MACHINE_LABEL, lent)):
-        for namespace in sorted({each.metadata.namespace for each in users}):
+    warning_by_kind = {}
+    lent = [each for each in capi_users if is_lent(each.status)]
+    for kind, label, affected in (("Cluster", None, capi_users), ("Machine", MACHINE_LABEL, lent)):
+        for namespace in sorted({each.metadata.namespace for each in affected}):
             try:
                 # Without Cluster API, nothing is paused.
                 with contextlib.suppress(KindNotServed, NotFound):
@@ -69,8 +69,8 @@ async def read_pauses(gateway: Gateway, machines: Iterable[Machine]) -> tuple[Pa
                     for body in (await gateway.list(resource, namespace, label)).each():
                         pauses.add(kind, body)
             except ApiError as error:
-                unread[kind] = not_checked(f"pause of {kind}s", error)
-    return pauses, list(unread.values())
+                warning_by_kind[kind] = not_checked(f"pause of {kind}s", error)
+    return pauses, list(warning_by_kind.values())
 
 
 async def read_nodes(

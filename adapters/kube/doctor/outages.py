@@ -62,27 +62,29 @@ async def read_outages(
     except ApiError as error:
         return Outages(unchecked=(not_checked(f"leader (Lease {name})", error),))
     namespaces = {each["metadata"]["namespace"] for each in leases} or {lease_namespace}
-    of_providers = await _read_providers(gateway, machines, namespaces)
-    no_leader = missing_leader([_state_of(each, "controller") for each in leases])
+    provider_outages = await _read_provider_outages(gateway, machines, namespaces)
+    no_leader = missing_leader([_check_lease(each, "controller") for each in leases])
     return attrs.evolve(
-        of_providers,
+        provider_outages,
         no_leader=no_leader,
         led_until=max(read_lease(each).renewed or _NEVER for each in leases) if no_leader else None,
-        unchecked=of_providers.unchecked if leases else (no_lease(name), *of_providers.unchecked),
+        unchecked=provider_outages.unchecked if leases else (no_lease(name), *provider_outages.unchecked),
     )
 
 
-async def _read_providers(
+async def _read_provider_outages(
     gateway: Gateway, machines: Sequence[MachineView], namespaces: Collection[str]
 ) -> Outages:
     """Return the providers that have stopped, by the Leases in these namespaces."""
     if not any(map(provider_of, machines)):
         return Outages()
+    leases: list[Object] = []
     try:
-        leases = [each for name in sorted(namespaces) for each in await _leases_in(gateway, name)]
+        for namespace in sorted(namespaces):
+            leases += await _leases_in(gateway, namespace)
     except ApiError as error:
         return Outages(unchecked=(not_checked(f"provider (Lease {PROVIDER_LEASE})", error),))
-    states = [(each["metadata"]["name"], _state_of(each, "provider")) for each in leases]
+    states = [(each["metadata"]["name"], _check_lease(each, "provider")) for each in leases]
     return Outages(no_provider=tuple(stopped_providers(states, machines)))
 
 
@@ -98,23 +100,30 @@ async def with_waiting_owners(
         return outages
     from fivespot.adapters.kube.control.machine.children import child_key  # noqa: PLC0415 - only in an outage
 
-    clusters = grouped(blocked, child_key).items()
-    results = await asyncio.gather(
-        *(_waiting_in(gateway, *each, allow_local=allow_local) for each in clusters)
-    )
-    unread = tuple(each for each in results if isinstance(each, CheckResult))
-    waiting = (owner for each in results if not isinstance(each, CheckResult) for owner in each)
-    return attrs.evolve(outages, waiting=tuple(waiting), unread_nodes=unread)
+    reads = [
+        _read_waiting_owners(gateway, cluster, members, allow_local=allow_local)
+        for cluster, members in grouped(blocked, child_key).items()
+    ]
+    warnings: list[CheckResult] = []
+    owners: list[WaitingOwner] = []
+    for result in await asyncio.gather(*reads):
+        if isinstance(result, CheckResult):
+            warnings.append(result)
+        else:
+            owners += result
+    return attrs.evolve(outages, waiting=tuple(owners), unread_nodes=tuple(warnings))
 
 
 async def nodes_named(gateway: Gateway, names: Collection[str]) -> dict[str, NodeView]:
     """Return those of these Nodes that exist."""
     selectors = [f"metadata.name={name}" for name in sorted(names)] if len(names) <= _FEW_NODES else [None]
-    bodies = [it for each in selectors for it in (await gateway.list(NODES, field_selector=each)).each()]
-    return {name: read_node(it) for it in bodies if (name := it["metadata"]["name"]) in names}
+    bodies: list[Object] = []
+    for selector in selectors:
+        bodies += (await gateway.list(NODES, field_selector=selector)).each()
+    return {body["metadata"]["name"]: read_node(body) for body in bodies if body["metadata"]["name"] in names}
 
 
-async def _waiting_in(
+async def _read_waiting_owners(
     gateway: Gateway, cluster: "ChildKey", machines: Sequence[MachineView], *, allow_local: bool
 ) -> list[WaitingOwner] | CheckResult:
     """Return the unanswered reclaim requests on the machines' Nodes in one cluster.
@@ -146,24 +155,24 @@ async def _leases_named(gateway: Gateway, namespace: str, name: str) -> list[Obj
     """Return the Leases of this name in all namespaces; without that permission, the one in `namespace`."""
     with contextlib.suppress(Forbidden):
         return list((await gateway.list(LEASES, field_selector=f"metadata.name={name}")).each())
-    return await _lease_or_none(gateway, namespace, name)
+    return await _lease_if_exists(gateway, namespace, name)
 
 
 async def _leases_in(gateway: Gateway, namespace: str) -> list[Object]:
     """Return the Leases of a namespace; without that permission, the usual one of the providers."""
     with contextlib.suppress(Forbidden):
         return list((await gateway.list(LEASES, namespace)).each())
-    return await _lease_or_none(gateway, namespace, PROVIDER_LEASE)
+    return await _lease_if_exists(gateway, namespace, PROVIDER_LEASE)
 
 
-async def _lease_or_none(gateway: Gateway, namespace: str, name: str) -> list[Object]:
+async def _lease_if_exists(gateway: Gateway, namespace: str, name: str) -> list[Object]:
     """Return a list with the Lease of this name; an empty list if it does not exist."""
     with contextlib.suppress(NotFound):
         return [await gateway.get(LEASES, namespace, name)]
     return []
 
 
-def _state_of(body: Object, process: str) -> CheckResult:
+def _check_lease(body: Object, process: str) -> CheckResult:
     """Check whether a Lease has a holder that renews it. `process` names its user: controller or provider."""
     lease = read_lease(body)
     name = f"{body['metadata']['namespace']}/{body['metadata']['name']}"

@@ -25,22 +25,23 @@ _CLAIMS: Final = Resource("", "v1", "persistentvolumeclaims", "PersistentVolumeC
 
 
 async def users_of_nodes(
-    gateway: Gateway, machines: Sequence[MachineView], by: str = ""
+    gateway: Gateway, machines: Sequence[MachineView], subject_suffix: str = ""
 ) -> list[CheckResult]:
     """Check the DaemonSets and volumes that use the machines' Nodes, even if a Node has not consented yet.
 
-    `by` is appended to the subject of each result, to name the cluster.
+    `subject_suffix` names the cluster in each result.
     """
-    if not (names := {machine.intent.node_name for machine in machines} - {""}):
+    names = {machine.intent.node_name for machine in machines} - {""}
+    if not names:
         return []
     try:
         nodes = (await gateway.list(NODES)).items
     except ApiError as error:
-        return [unread(f"{subject}{by}", error) for subject in ("DaemonSets", "volumes")]
+        return [unread(f"{subject}{subject_suffix}", error) for subject in ("DaemonSets", "volumes")]
     lent = [node for node in nodes if node["metadata"]["name"] in names]
     return [
-        *await _daemon_sets(gateway, lent, machines, f"DaemonSets{by}"),
-        *await _volumes(gateway, nodes, names, f"volumes{by}"),
+        *await _check_daemon_sets(gateway, lent, machines, f"DaemonSets{subject_suffix}"),
+        *await _check_volumes(gateway, nodes, names, f"volumes{subject_suffix}"),
     ]
 
 
@@ -65,7 +66,7 @@ async def own_pods(gateway: Gateway, namespace: str, *, movable: bool) -> list[C
     return plain_nodes.own_pods(pods.each(), nodes.each(), movable=movable)
 
 
-async def _daemon_sets(
+async def _check_daemon_sets(
     gateway: Gateway, lent: Sequence[Object], machines: Sequence[MachineView], subject: str
 ) -> list[CheckResult]:
     """Check the DaemonSets that use the `lent` Nodes, which the machines open and close.
@@ -80,7 +81,7 @@ async def _daemon_sets(
         return [unread(subject, error)]
 
 
-async def _volumes(
+async def _check_volumes(
     gateway: Gateway, nodes: Sequence[Object], lent: Collection[str], subject: str
 ) -> list[CheckResult]:
     """Warn of PersistentVolumes whose node affinity allows only the Nodes named in `lent`.
