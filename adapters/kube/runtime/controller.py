@@ -30,7 +30,7 @@ _SPARE_WORKERS: Final = 8
 """So many more namespaces may hang before they have every worker (`queue_state`)."""
 _PREEMPT_AFTER: Final = 1.0
 """Seconds that an ordinary reconcile may go on after its key has become urgent."""
-_STEPS: Final = 8
+_MAX_RUNS_IN_A_ROW: Final = 8
 """Reconciles of one key in a row before other keys get their turn."""
 
 
@@ -99,11 +99,13 @@ class WorkerLoop:
         start.
         """
         for key in sorted(keys):
-            if key in self._keys:
-                if key in self._preemptible and self._urgency(key) is Urgency.NOW:
-                    self._preemptible.pop(key).reschedule(asyncio.get_running_loop().time() + _PREEMPT_AFTER)
-                self._queue.add(key, urgency)
-                self._on_change(key)
+            if key not in self._keys:
+                continue
+            if key in self._preemptible and self._urgency(key) is Urgency.NOW:
+                reconcile_timeout = self._preemptible.pop(key)
+                reconcile_timeout.reschedule(asyncio.get_running_loop().time() + _PREEMPT_AFTER)
+            self._queue.add(key, urgency)
+            self._on_change(key)
 
     def forget(self, key: str) -> None:
         """Reset the back-off of a deleted object."""
@@ -126,14 +128,29 @@ class WorkerLoop:
         hang. After `stop`, publish the waiting Events before returning.
         """
         async with asyncio.TaskGroup() as group:
-            others = [group.create_task(work()) for work in (self.events.run, self._resync, *beside)]
-            workers = [(least, 0) for least, count in self._workers.items() for _ in range(count)]
-            workers += [max(self._workers.items())] * _SPARE_WORKERS
-            name = f"{self._name} worker"
-            await asyncio.wait([group.create_task(self._work(reconcile, *one), name=name) for one in workers])
+            background_tasks = [
+                group.create_task(work()) for work in (self.events.run, self._resync, *beside)
+            ]
+            await asyncio.wait(self._start_workers(group, reconcile))
             await self.events.finish()
-            for task in others:
+            for task in background_tasks:
                 task.cancel()
+
+    def _start_workers(self, group: asyncio.TaskGroup, reconcile: Reconcile) -> list[asyncio.Task[None]]:
+        """Start the regular workers of each urgency, and the spare ones for those of the lowest urgency."""
+
+        def start(min_urgency: Urgency, *, min_busy_workers: int) -> asyncio.Task[None]:
+            worker = self._run_worker(reconcile, min_urgency, min_busy_workers)
+            return group.create_task(worker, name=f"{self._name} worker")
+
+        tasks = []
+        for urgency, count in self._workers.items():
+            tasks += [start(urgency, min_busy_workers=0) for _ in range(count)]
+        least_urgent = max(self._workers)
+        tasks += [
+            start(least_urgent, min_busy_workers=self._workers[least_urgent]) for _ in range(_SPARE_WORKERS)
+        ]
+        return tasks
 
     def stop(self) -> None:
         """Start no new reconcile. `run` returns when those in progress have ended."""
@@ -149,50 +166,53 @@ class WorkerLoop:
                 self.enqueue(keys[first : first + _RESYNC_RATE], Urgency.ROUTINE)
                 await self._clock.sleep_until(self._clock.monotonic() + 1)
 
-    async def _work(self, reconcile: Reconcile, least: Urgency, spare: int) -> None:
-        """Run one worker: reconcile keys that are at least as urgent as `least`, until the queue closes.
+    async def _run_worker(self, reconcile: Reconcile, min_urgency: Urgency, min_busy_workers: int) -> None:
+        """Reconcile keys that are at least as urgent as `min_urgency`, until the queue closes.
 
-        A key that changes meanwhile is reconciled again at once, up to `_STEPS` times. `spare` is 0 for a
-        regular worker. Otherwise the worker helps only while so many others are busy.
+        `min_busy_workers` is 0 for a regular worker. A spare one helps only while so many others are busy.
         """
-        while (key := await self._queue.get(least, spare)) is not None:
+        while (key := await self._queue.get(min_urgency, min_busy_workers)) is not None:
             try:
-                for step in range(_STEPS):
-                    # `_goes_on` removes the key from the queue, so call it only if a step follows.
-                    if step and not self._goes_on(key, least):
-                        break
-                    result = await self._attempt(reconcile, key, least)
-                    self._requeue(key, result)
-                    if result.progress is Progress.FAILED:
-                        break
+                await self._reconcile_while_dirty(reconcile, key, min_urgency)
             finally:
                 self._queue.done(key)
 
-    def _goes_on(self, key: str, least: Urgency) -> bool:
+    async def _reconcile_while_dirty(self, reconcile: Reconcile, key: str, min_urgency: Urgency) -> None:
+        """Reconcile a key, and again at once if it has changed meanwhile. Stop after a failure."""
+        for run in range(_MAX_RUNS_IN_A_ROW):
+            # `_claim_rerun` removes the key from the queue, so call it only if a run follows.
+            if run > 0 and not self._claim_rerun(key, min_urgency):
+                return
+            result = await self._reconcile_once(reconcile, key, min_urgency)
+            self._requeue(key, result)
+            if result.progress is Progress.FAILED:
+                return
+
+    def _claim_rerun(self, key: str, min_urgency: Urgency) -> bool:
         """Whether a worker reconciles its key again at once, because the key has changed meanwhile.
 
-        A key that is now less urgent than `least` is left to other workers.
+        A key that is now less urgent than `min_urgency` is left to other workers.
         """
         # The last step may have done the urgent part.
         self._queue.lower_urgency(key, self._urgency(key))
-        return self._queue.again(key, least)
+        return self._queue.again(key, min_urgency)
 
-    async def _attempt(self, reconcile: Reconcile, key: str, least: Urgency) -> Result:
+    async def _reconcile_once(self, reconcile: Reconcile, key: str, min_urgency: Urgency) -> Result:
         """Reconcile a key once, and log and count the result. Turn an exception into a failed result.
 
-        `least` is the lowest urgency that this worker takes. During an urgent reconcile, ordinary requests
-        wait. An ordinary reconcile is cancelled if its key becomes urgent. LeadershipLost is raised.
+        During an urgent reconcile, ordinary requests wait. An ordinary reconcile is cancelled if its key
+        becomes urgent. LeadershipLost is raised.
         """
         if key not in self._keys:
             return Result()
         begun = self._clock.monotonic()
-        urgent = least is Urgency.NOW or self._urgency(key) is Urgency.NOW
+        urgent = min_urgency is Urgency.NOW or self._urgency(key) is Urgency.NOW
         try:
             if urgent:
                 with self._gateway.gate.urgent():
                     result = await reconcile(key, urgent=True)
             else:
-                result = await self._until_preempted(reconcile, key)
+                result = await self._reconcile_preemptibly(reconcile, key)
         except LeadershipLost:
             raise
         except Exception as error:  # noqa: BLE001 - one object's error must not stop the others
@@ -204,7 +224,7 @@ class WorkerLoop:
         self._on_result(key, result, self._clock.monotonic() - begun)
         return result
 
-    async def _until_preempted(self, reconcile: Reconcile, key: str) -> Result:
+    async def _reconcile_preemptibly(self, reconcile: Reconcile, key: str) -> Result:
         """Reconcile a key, but cancel that and requeue the key if it becomes urgent.
 
         A cancelled request has the same effect as one whose response is lost.

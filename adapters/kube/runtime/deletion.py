@@ -30,15 +30,16 @@ async def await_deleted(
 async def disown(client: Operations, resource: Resource, namespace: str, name: str, owner_uid: str) -> Object:
     """Remove one owner reference of an object, so that it outlives this owner. Return the object."""
 
-    async def without_owner(found: Object) -> Object:
-        owners = found["metadata"].get("ownerReferences") or []
-        if (others := [owner for owner in owners if owner["uid"] != owner_uid]) == owners:
-            return found
-        meta = {"resourceVersion": found["metadata"]["resourceVersion"], "ownerReferences": others}
+    async def without_owner(body: Object) -> Object:
+        owners = body["metadata"].get("ownerReferences") or []
+        others = [owner for owner in owners if owner["uid"] != owner_uid]
+        if others == owners:
+            return body
+        meta = {"resourceVersion": body["metadata"]["resourceVersion"], "ownerReferences": others}
         return await client.merge_patch(resource, namespace, name, {"metadata": meta})
 
-    found = await client.get(resource, namespace, name)
-    return await despite_conflicts(client, resource, found, without_owner)
+    body = await client.get(resource, namespace, name)
+    return await despite_conflicts(client, resource, body, without_owner)
 
 
 def is_deleting(body: Object) -> bool:

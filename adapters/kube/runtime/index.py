@@ -16,13 +16,13 @@ class ReverseIndex(Generic[K, T]):
 
     def __init__(self) -> None:
         """Start with two empty maps: from each key to the things it refers to, and from each thing back."""
-        self._things: dict[K, tuple[T, ...]] = {}
-        self._keys: dict[T, tuple[K] | dict[K, None]] = {}
+        self._things_by_key: dict[K, tuple[T, ...]] = {}
+        self._keys_by_thing: dict[T, tuple[K] | dict[K, None]] = {}
 
     def put(self, key: K, things: Iterable[T]) -> None:
         """Replace the things that a key refers to. Without things, remove the key."""
         wanted = tuple(dict.fromkeys(things))
-        before = self._things.get(key, ())
+        before = self._things_by_key.get(key, ())
         for thing in before:
             if thing not in wanted:
                 self._remove(thing, key)
@@ -30,30 +30,32 @@ class ReverseIndex(Generic[K, T]):
             if thing not in before:
                 self._add(thing, key)
         if wanted:
-            self._things[key] = wanted
+            self._things_by_key[key] = wanted
         else:
-            self._things.pop(key, None)
+            self._things_by_key.pop(key, None)
 
     def of(self, thing: T) -> tuple[K, ...]:
         """Return the keys that refer to a thing."""
-        return tuple(self._keys.get(thing, ()))
+        return tuple(self._keys_by_thing.get(thing, ()))
 
     def __len__(self) -> int:
         """The number of things to which at least one key refers."""
-        return len(self._keys)
+        return len(self._keys_by_thing)
 
     def _add(self, thing: T, key: K) -> None:
         """Record that a key refers to a thing. A single key is kept in a tuple, which saves memory."""
-        keys = self._keys.get(thing)
+        keys = self._keys_by_thing.get(thing)
         if isinstance(keys, dict):
             keys[key] = None
+        elif keys is None:
+            self._keys_by_thing[thing] = (key,)
         else:
-            self._keys[thing] = (key,) if keys is None else dict.fromkeys((*keys, key))
+            self._keys_by_thing[thing] = dict.fromkeys((*keys, key))
 
     def _remove(self, thing: T, key: K) -> None:
         """Record that a key no longer refers to a thing. Drop the thing with its last key."""
-        keys = self._keys[thing]
+        keys = self._keys_by_thing[thing]
         if isinstance(keys, dict) and len(keys) > 1:
             del keys[key]
         else:
-            del self._keys[thing]
+            del self._keys_by_thing[thing]

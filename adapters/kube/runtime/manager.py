@@ -112,36 +112,41 @@ async def lead(
         LeaseNamespaceMissing: the Lease's namespace does not exist.
         ExceptionGroup: the errors of the controllers.
     """
-    elector = _elector(process, election, default_name) if election.enabled else None
-    _describe(process, component, elector)
+    elector = _create_elector(process, election, default_name) if election.enabled else None
+    _add_process_metrics(process, component, elector)
     process.controllers += controllers
-    wait_to_lead, elected = _election_steps(process, election, default_name, elector)
-    work = asyncio.ensure_future(_run_all(controllers, wait_to_lead))
-    electing = asyncio.ensure_future(elected())
-    stopping = asyncio.ensure_future(process.stop.wait())
+    wait_to_lead, run_election = _election_steps(process, election, default_name, elector)
+    controllers_task = asyncio.ensure_future(_run_all(controllers, wait_to_lead))
+    election_task = asyncio.ensure_future(run_election())
+    stop_signal = asyncio.ensure_future(process.stop.wait())
     try:
-        await asyncio.wait((work, electing, stopping), return_when=asyncio.FIRST_COMPLETED)
-        if stopping.done() and not work.done() and (elector is None or elector.leads()):
+        await asyncio.wait(
+            (controllers_task, election_task, stop_signal), return_when=asyncio.FIRST_COMPLETED
+        )
+        stop_requested = stop_signal.done() and not controllers_task.done()
+        if stop_requested and (elector is None or elector.leads()):
             for controller in controllers:
                 controller.stop()
-            await asyncio.wait((work, electing), timeout=finish_timeout, return_when=asyncio.FIRST_COMPLETED)
-            if not work.done():
+            await asyncio.wait(
+                (controllers_task, election_task), timeout=finish_timeout, return_when=asyncio.FIRST_COMPLETED
+            )
+            if not controllers_task.done():
                 _LOG.warning(
                     "cancelled reconciles that did not finish in time; the Lease was not released, "
                     "and a standby takes over when it expires"
                 )
     finally:
-        finished = work.done()
-        await cancel_and_wait(work, electing, stopping)
-    if not electing.cancelled():
-        electing.result()
-    if finished:
-        work.result()
+        controllers_finished = controllers_task.done()
+        await cancel_and_wait(controllers_task, election_task, stop_signal)
+    if not election_task.cancelled():
+        election_task.result()
+    if controllers_finished:
+        controllers_task.result()
         if elector is not None:
             await elector.release()
 
 
-def _describe(process: Process, component: str, elector: Elector | None) -> None:
+def _add_process_metrics(process: Process, component: str, elector: Elector | None) -> None:
     """Add the metrics that every controller process has: version, tzdata and leadership."""
 
     def leads(*labels: str) -> list[Sample]:
@@ -156,7 +161,7 @@ def _describe(process: Process, component: str, elector: Elector | None) -> None
         metrics.watch_state(State("is_leader", "1 if this process leads.", (), leads))
 
 
-def _elector(process: Process, election: Election, default_name: str) -> Elector:
+def _create_elector(process: Process, election: Election, default_name: str) -> Elector:
     """Create this process's candidate for the Lease, and let the gateway write only while it leads."""
     elector = Elector(
         process.gateway.unfenced,
@@ -188,26 +193,26 @@ def _election_steps(
         timing=election.timing,
     )
 
-    standing = asyncio.Event()
+    wants_to_lead = asyncio.Event()
 
     async def wait_to_lead() -> object:
         """Wait until this process leads, and return when the previous leader last renewed the Lease.
 
         Raise LeadershipLost if a second installation of 5-Spot leads, too.
         """
-        standing.set()
+        wants_to_lead.set()
         led_until = await elector.wait_to_lead()
         await others.refuse_second()
         return led_until
 
-    async def elected() -> None:
+    async def run_election() -> None:
         """Acquire and renew the Lease, as soon as no other installation of 5-Spot leads."""
         # Wait until a controller wants to lead. If its CRD is missing, that error is then the only message.
-        await standing.wait()
+        await wants_to_lead.wait()
         await others.stand_by()
         await elector.run()
 
-    return wait_to_lead, elected
+    return wait_to_lead, run_election
 
 
 async def _run_all(controllers: Sequence[Controller], wait_to_lead: Callable[[], Awaitable[object]]) -> None:
@@ -223,10 +228,13 @@ async def no_election() -> None:
 
 async def readiness(process: Process) -> Sequence[Check]:
     """Return the checks of /readyz."""
-    return [await _reached(process.gateway), *(check for of in process.controllers for check in of.checks())]
+    checks = [await _check_api_server(process.gateway)]
+    for controller in process.controllers:
+        checks += controller.checks()
+    return checks
 
 
-async def _reached(gateway: Gateway) -> Check:
+async def _check_api_server(gateway: Gateway) -> Check:
     """Return the readiness check that the API server is reachable.
 
     Without changes, the server sends data only once a minute. So after a silence, this sends a request.

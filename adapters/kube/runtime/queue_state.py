@@ -35,8 +35,8 @@ W = TypeVar("W", float, datetime)
 """A time: a reading of the monotonic clock, or an instant of the wall clock."""
 
 FAIR = 16
-_ORDER = tuple(Urgency)
-_SOONER = {Urgency.NOW: URGENT, Urgency.REMOVAL: REMOVAL}
+_MOST_URGENT_FIRST = tuple(Urgency)
+_SHORTER_BACKOFFS = {Urgency.NOW: URGENT, Urgency.REMOVAL: REMOVAL}
 
 
 @attrs.define(eq=False, repr=False, slots=False)
@@ -64,7 +64,7 @@ class Queue(Generic[K]):
         self._due: _Appointments[K, float] = _Appointments()
         self._dates: _Appointments[K, datetime] = _Appointments()
         self._failures: dict[K, int] = {}
-        self._taken = 0
+        self._regular_takes = 0
 
     def __len__(self) -> int:
         """The number of keys that can be taken now. A dirty key counts only after `done`."""
@@ -77,16 +77,16 @@ class Queue(Generic[K]):
 
     def add(self, key: K, urgency: Urgency | None = None) -> None:
         """Enqueue the key. A key that waits already can become more urgent, but not less."""
-        wanted = self._urgency(key) if urgency is None else urgency
+        new_urgency = self._urgency(key) if urgency is None else urgency
         if key in self._processing:
-            self._dirty[key] = min(wanted, self._dirty.get(key, wanted))
+            self._dirty[key] = min(new_urgency, self._dirty.get(key, new_urgency))
             return
         if key in self._ready:
-            if self._ready[key] <= wanted:
+            if self._ready[key] <= new_urgency:
                 return
             self._leave_lane(key)
-        self._ready[key] = wanted
-        self._lanes[wanted].setdefault(self._tenant(key), OrderedDict())[key] = None
+        self._ready[key] = new_urgency
+        self._lanes[new_urgency].setdefault(self._tenant(key), OrderedDict())[key] = None
 
     def _leave_lane(self, key: K) -> None:
         """Remove a ready key from its lane, the queue of its urgency.
@@ -114,8 +114,9 @@ class Queue(Generic[K]):
         Urgent keys and removals have shorter back-offs. `at_least` is a server's Retry-After, which counts up
         to the longest back-off.
         """
-        self._failures[key] = failures = self._failures.get(key, 0) + 1
-        backoff = _SOONER.get(self._urgency(key), self._backoff)
+        failures = self._failures.get(key, 0) + 1
+        self._failures[key] = failures
+        backoff = _SHORTER_BACKOFFS.get(self._urgency(key), self._backoff)
         delay = max(backoff.delay(failures, random), min(at_least, backoff.most))
         self.add_at(key, now + delay)
         return delay
@@ -138,36 +139,44 @@ class Queue(Generic[K]):
             least: keys that are less urgent than this are not taken.
             spare: for a spare worker, the number of regular ones. It takes nothing while fewer are busy.
         """
-        while (due := self._due.pop(now)) is not None:
-            self.add(due)
-        while at is not None and (due := self._dates.pop(at)) is not None:
-            self.add(due)
-        order = _ORDER[: least + 1]
+        self._add_due_keys(now, at)
+        order = _MOST_URGENT_FIRST[: least + 1]
         if least is Urgency.ROUTINE and not spare:
-            self._taken += 1
-            order = order if self._taken % FAIR else order[::-1]
-        if (key := self._next(order, spare)) is not None:
+            self._regular_takes += 1
+            if self._regular_takes % FAIR == 0:
+                order = order[::-1]
+        key = self._peek(order, spare)
+        if key is not None:
             self._processing[key] = _flow(self._tenant(key), self._ready[key])
             self._leave_lane(key)
             self._drop_appointments(key)
         return key
 
+    def _add_due_keys(self, now: float, at: datetime | None) -> None:
+        """Enqueue the keys whose appointment has come, by the monotonic clock and by the wall clock."""
+        while (key := self._due.pop(now)) is not None:
+            self.add(key)
+        if at is not None:
+            while (key := self._dates.pop(at)) is not None:
+                self.add(key)
+
     def ready(self, least: Urgency, spare: int = 0) -> bool:
         """Whether a key waits that `take` would return."""
-        return self._next(_ORDER[: least + 1], spare) is not None
+        return self._peek(_MOST_URGENT_FIRST[: least + 1], spare) is not None
 
-    def _next(self, order: tuple[Urgency, ...], spare: int) -> K | None:
+    def _peek(self, order: tuple[Urgency, ...], min_busy_workers: int) -> K | None:
         """Return the next ready key by the urgencies in `order`, without taking it; else None.
 
-        `spare` is 0 for a regular worker. A spare worker gets a key only while at least `spare` keys are in
-        progress, and none of them is of the same tenant and class of urgency. So it does not hang where the
-        regular workers hang.
+        `min_busy_workers` is 0 for a regular worker. A spare worker gets a key only while at least so many
+        keys are in progress, and none of them is of the same flow. So it does not hang where the regular
+        workers hang.
         """
-        if len(self._processing) < spare:
+        if len(self._processing) < min_busy_workers:
             return None
+        is_spare = min_busy_workers > 0
         for urgency in order:
             for tenant, keys in self._lanes[urgency].items():
-                if not spare or _flow(tenant, urgency) not in self._processing.values():
+                if not is_spare or _flow(tenant, urgency) not in self._processing.values():
                     return next(iter(keys))
         return None
 
@@ -189,7 +198,10 @@ class Queue(Generic[K]):
         If so, the key is no longer dirty. A key below `least` is left to other workers, as in `take`.
         """
         urgency = self._dirty.get(key)
-        if urgency is None or urgency > least or any(self._lanes[:urgency]):
+        if urgency is None or urgency > least:
+            return False
+        more_urgent_lanes = self._lanes[:urgency]
+        if any(more_urgent_lanes):
             return False
         del self._dirty[key]
         self._drop_appointments(key)
@@ -247,9 +259,12 @@ class _Appointments(Generic[K, W]):
         self._when[key] = when
         heapq.heappush(self._heap, (when, next(self._numbers), key))
         if len(self._heap) > 2 * len(self._when):
-            # Each reconcile leaves a stale entry, which would stay until its time, perhaps for months.
-            live = {entry[2]: entry for entry in self._heap if self._when.get(entry[2]) == entry[0]}
-            self._heap = sorted(live.values())
+            self._drop_stale_entries()
+
+    def _drop_stale_entries(self) -> None:
+        """Rebuild the heap. Each reconcile leaves a stale entry, which could stay for months."""
+        live = {key: (when, number, key) for when, number, key in self._heap if self._when.get(key) == when}
+        self._heap = sorted(live.values())
 
     def drop(self, key: K) -> None:
         """Cancel the time at which a key is due. Its heap entry stays, and is skipped later."""
@@ -257,15 +272,18 @@ class _Appointments(Generic[K, W]):
 
     def next(self) -> W | None:
         """Return the earliest time at which a key is due, or None. Discard stale heap entries before it."""
-        while self._heap and self._when.get(self._heap[0][2]) != self._heap[0][0]:
+        while self._heap:
+            when, _, key = self._heap[0]
+            if self._when.get(key) == when:
+                return when
             heapq.heappop(self._heap)
-        return self._heap[0][0] if self._heap else None
+        return None
 
     def pop(self, now: W) -> K | None:
         """Return a key whose time has come, and remove its appointment; None if there is none."""
         when = self.next()
         if when is None or when > now:
             return None
-        key = heapq.heappop(self._heap)[2]
+        _, _, key = heapq.heappop(self._heap)
         del self._when[key]
         return key

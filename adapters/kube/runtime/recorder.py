@@ -27,7 +27,7 @@ from fivespot.core.ports import Clock
 _LOG: Final = logging.getLogger(__name__)
 SERIES: Final = 360.0
 """Seconds after which an equal Event starts a new series (client-go, `tools/events/event_broadcaster.go`)."""
-_WAITING: Final = 20_000
+_MAX_QUEUED: Final = 20_000
 """The most Events in the queue, of a few KB each. A whole fleet may report within one second."""
 FINISH_SECONDS: Final = 2.0
 """Seconds to publish waiting Events at shutdown. Limited so that the Lease is released promptly."""
@@ -36,11 +36,11 @@ _NOTE_BYTES: Final = 1024
 _INSTANCE_BYTES: Final = 128
 # Leaves room for the random part in a name of at most 253 characters.
 _NAME_LENGTH: Final = 220
-_SWEEP: Final = 1024
+_MIN_SWEEP_SIZE: Final = 1024
 
 
 @attrs.frozen(kw_only=True)
-class _Said:
+class _Content:
     """The fields that make two Events equal."""
 
     uid: str
@@ -56,23 +56,23 @@ class _Series:
     Attributes:
         name: the name of the Event object.
         count: how often it has happened.
-        last: when it last happened, by the monotonic clock.
-        first, at: when it first and last happened, as instants.
-        stored: whether the server has it.
-        waiting: whether it is in the queue. A repetition then only increases `count`.
+        last_monotonic: when it last happened, by the monotonic clock.
+        first_at, last_at: when it first and last happened, as instants.
+        is_stored: whether the server has it.
+        is_queued: whether it is in the queue. A repetition then only increases `count`.
     """
 
-    said: _Said
+    content: _Content
     about: Metadata
     api_version: str
     kind: str
     name: str
-    last: float
-    first: datetime
-    at: datetime
+    last_monotonic: float
+    first_at: datetime
+    last_at: datetime
     count: int = 0
-    stored: bool = False
-    waiting: bool = False
+    is_stored: bool = False
+    is_queued: bool = False
 
 
 @attrs.define(eq=False, repr=False)
@@ -94,10 +94,10 @@ class EventRecorder:
     _on_dropped: Callable[[], None] = lambda: None
     _wait_for_turn: Callable[[], Awaitable[object]] = no_wait
     _repeats: bool = True
-    _queue: asyncio.Queue[_Series] = attrs.field(init=False, factory=lambda: asyncio.Queue(_WAITING))
-    _series: dict[_Said, _Series] = attrs.field(init=False, factory=dict)
-    _sweep_at: int = attrs.field(init=False, default=_SWEEP)
-    _ends: float | None = attrs.field(init=False, default=None)
+    _queue: asyncio.Queue[_Series] = attrs.field(init=False, factory=lambda: asyncio.Queue(_MAX_QUEUED))
+    _series: dict[_Content, _Series] = attrs.field(init=False, factory=dict)
+    _sweep_at_size: int = attrs.field(init=False, default=_MIN_SWEEP_SIZE)
+    _finish_deadline: float | None = attrs.field(init=False, default=None)
 
     def record(self, about: Metadata, api_version: str, kind: str, event: Event) -> None:
         """Enqueue an Event about an object. `kubectl describe` finds it by the object's uid.
@@ -105,56 +105,60 @@ class EventRecorder:
         An equal Event within `SERIES` seconds only raises the count of the first one, as in client-go. This
         never blocks: if the queue is full, the Event is dropped.
         """
-        note = _cut(event.message, _NOTE_BYTES)
-        said = _Said(uid=about.uid, type=event.severity.value, reason=event.reason, note=note)
+        note = _cut_to_bytes(event.message, _NOTE_BYTES)
+        content = _Content(uid=about.uid, type=event.severity.value, reason=event.reason, note=note)
         now = self._clock.monotonic()
         at = self._clock.now()
-        series = self._series.get(said)
-        if series is None or now - series.last >= SERIES:
-            self._sweep(now)
-            series = self._series[said] = _Series(
-                said=said,
+        series = self._series.get(content)
+        if series is None or now - series.last_monotonic >= SERIES:
+            self._drop_old_series(now)
+            series = self._series[content] = _Series(
+                content=content,
                 about=about,
                 api_version=api_version,
                 kind=kind,
                 name=f"{about.name[:_NAME_LENGTH]}.{secrets.token_hex(8)}",
-                last=now,
-                first=at,
-                at=at,
+                last_monotonic=now,
+                first_at=at,
+                last_at=at,
             )
         series.count += 1
-        series.last = now
-        series.at = at
-        if series.waiting or (series.count > 1 and not self._repeats):
+        series.last_monotonic = now
+        series.last_at = at
+        if series.is_queued or (series.count > 1 and not self._repeats):
             return
         try:
             self._queue.put_nowait(series)
-            series.waiting = True
+            series.is_queued = True
         except asyncio.QueueFull:
             self._on_dropped()
 
-    def _sweep(self, now: float) -> None:
+    def _drop_old_series(self, now: float) -> None:
         """Forget the Events that have not repeated for `SERIES` seconds, so that memory stays bounded.
 
         To keep that cheap, do so only each time their number has doubled.
         """
-        if len(self._series) >= self._sweep_at:
-            self._series = {said: found for said, found in self._series.items() if now - found.last < SERIES}
-            self._sweep_at = max(_SWEEP, 2 * len(self._series))
+        if len(self._series) >= self._sweep_at_size:
+            self._series = {
+                content: series
+                for content, series in self._series.items()
+                if now - series.last_monotonic < SERIES
+            }
+            self._sweep_at_size = max(_MIN_SWEEP_SIZE, 2 * len(self._series))
 
     def stop(self) -> None:
         """Begin the shutdown: `finish` waits for the queued Events until FINISH_SECONDS from now."""
-        self._ends = asyncio.get_running_loop().time() + FINISH_SECONDS
+        self._finish_deadline = asyncio.get_running_loop().time() + FINISH_SECONDS
 
     async def finish(self) -> None:
         """Wait until `run` has published all waiting Events. Drop the rest at the deadline of `stop`."""
         try:
-            async with asyncio.timeout_at(self._ends):
+            async with asyncio.timeout_at(self._finish_deadline):
                 await self._queue.join()
         except TimeoutError:
-            waiting = self._queue.qsize()
-            _LOG.warning("dropped %d Events that were not published before the shutdown", waiting)
-            for _ in range(waiting):
+            unpublished_count = self._queue.qsize()
+            _LOG.warning("dropped %d Events that were not published before the shutdown", unpublished_count)
+            for _ in range(unpublished_count):
                 self._queue.get_nowait()
                 self._on_dropped()
 
@@ -163,60 +167,58 @@ class EventRecorder:
         while True:
             series = await self._queue.get()
             await self._wait_for_turn()
-            series.waiting = False
+            series.is_queued = False
             try:
                 await self._publish(series)
             except LeadershipLost:
                 raise
             except ApiError as error:
                 _LOG.warning("an Event could not be published: %s", error)
-                self._forget(series)
+                self._end_series(series)
             except Exception:  # noqa: BLE001 - an Event must not stop the work that it reports
                 _LOG.exception("unexpected error while publishing an Event")
-                self._forget(series)
+                self._end_series(series)
             self._queue.task_done()
 
-    def _forget(self, series: _Series) -> None:
+    def _end_series(self, series: _Series) -> None:
         """End a series, because the server may not have the Event. The next repetition starts a new one."""
-        if self._repeats and self._series.get(series.said) is series:
-            del self._series[series.said]
+        if self._repeats and self._series.get(series.content) is series:
+            del self._series[series.content]
 
     async def _publish(self, series: _Series) -> None:
         """Create an Event, or patch its count and last time if the server has it from an earlier repeat."""
         body = self._body(series)
         namespace = body["metadata"]["namespace"]
         # An Event that happened once has no series.
-        repeated = (
-            {"count": series.count, "lastObservedTime": micro_time(series.at)}
-            if series.count > 1 and self._repeats
-            else None
-        )
-        if series.stored:
+        series_field = None
+        if series.count > 1 and self._repeats:
+            series_field = {"count": series.count, "lastObservedTime": micro_time(series.last_at)}
+        if series.is_stored:
             # The server deletes Events after an hour, and users may delete them: create the Event again.
             with contextlib.suppress(NotFound):
                 await self._gateway.merge_patch(
-                    EVENTS, namespace, series.name, {"series": repeated}, field_manager=self._controller
+                    EVENTS, namespace, series.name, {"series": series_field}, field_manager=self._controller
                 )
                 return
-        if repeated is not None:
-            body["series"] = repeated
+        if series_field is not None:
+            body["series"] = series_field
         await self._gateway.create(EVENTS, namespace, body, field_manager=self._controller)
-        series.stored = True
+        series.is_stored = True
 
     def _body(self, series: _Series) -> Object:
         """Return the events.k8s.io/v1 Event for the first occurrence in a series of equal Events."""
-        said = series.said
+        content = series.content
         about = series.about
         return {
             # The Events of a cluster-wide object are in this namespace (client-go).
             "metadata": {"name": series.name, "namespace": about.namespace or "default"},
-            "eventTime": micro_time(series.first),
+            "eventTime": micro_time(series.first_at),
             "reportingController": self._controller,
-            "reportingInstance": _cut(socket.gethostname(), _INSTANCE_BYTES),
-            "action": said.reason,
-            "reason": said.reason,
-            "type": said.type,
-            "note": said.note,
+            "reportingInstance": _cut_to_bytes(socket.gethostname(), _INSTANCE_BYTES),
+            "action": content.reason,
+            "reason": content.reason,
+            "type": content.type,
+            "note": content.note,
             "regarding": {
                 "apiVersion": series.api_version,
                 "kind": series.kind,
@@ -227,6 +229,6 @@ class EventRecorder:
         }
 
 
-def _cut(text: str, size: int) -> str:
+def _cut_to_bytes(text: str, size: int) -> str:
     """Return at most `size` bytes of the text in UTF-8, without a partial character."""
     return text.encode()[:size].decode(errors="ignore")

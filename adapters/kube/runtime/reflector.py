@@ -29,7 +29,15 @@ from fivespot.adapters.kube.client.errors import (
 )
 from fivespot.adapters.kube.client.operations import Operations
 from fivespot.adapters.kube.client.resources import Object, Resource
-from fivespot.adapters.kube.runtime.watch_state import CacheChange, Key, Read, Tokens, V, Watching, no_tokens
+from fivespot.adapters.kube.runtime.watch_state import (
+    CacheChange,
+    IndexKeys,
+    Key,
+    Read,
+    V,
+    Watching,
+    no_index_keys,
+)
 from fivespot.core.ports import Clock
 
 _LOG = logging.getLogger(__name__)
@@ -40,13 +48,13 @@ RECHECK_INTERVAL = 30.0
 """Seconds, plus or minus 20 %, after which a kind that is not served is listed again."""
 _LONGEST_RETRY_AFTER = 60.0
 """The longest Retry-After to respect, in seconds: a wrong header must not stop the reflector for good."""
-_MOMENT = 0.5
+_BRIEF_WATCH_DELAY = 0.5
 """Seconds before the watch of a `brief` reflector. It saves a connection if the cache is dropped by then."""
-_MOMENT_IF_EMPTY = 1.0
+_BRIEF_WATCH_DELAY_IF_EMPTY = 1.0
 """The same after an empty list. It is `HEAD_START`: by then, a Node without pods is usually deleted."""
-_PUNCTUAL = 5.0
+_TIMEOUT_TOLERANCE = 5.0
 """A watch that ends within so many seconds of its timeout was not interrupted."""
-_SETTLED = 30.0
+_HEALTHY_AFTER = 30.0
 """A watch that lasted so many seconds was healthy, even if no event came."""
 
 
@@ -59,7 +67,7 @@ class Reflector(Generic[V]):
         resource: what to list and watch.
         clock: times the pauses between requests, and `age`.
         read: returns what the cache keeps of an object (`watch_state.whole`: all of it).
-        tokens: returns the tokens by which `by_index` finds an object.
+        index_keys: returns the texts by which `by_index` finds an object, such as a Node's provider id.
         namespace: one namespace; None for all.
         label_selector: such as `app=web`.
         field_selector: such as `metadata.name=web`.
@@ -90,7 +98,7 @@ class Reflector(Generic[V]):
     _namespace: str | None = None
     _label_selector: str | None = None
     _field_selector: str | None = None
-    _tokens: Tokens[V] = no_tokens
+    _index_keys: IndexKeys[V] = no_index_keys
     _random: Random = JITTER
     _lasting: tuple[float, float] = (SHORTEST, LONGEST)
     _brief: bool = False
@@ -102,15 +110,14 @@ class Reflector(Generic[V]):
         self.failing: ApiError | None = None
         self.restart_reasons: Counter[str] = Counter()
         self._selection = (self._namespace, self._label_selector, self._field_selector)
-        self._backoff, self._longest_retry_after = (
-            (URGENT, URGENT.most) if self._urgent else (STREAM, _LONGEST_RETRY_AFTER)
-        )
+        self._backoff = URGENT if self._urgent else STREAM
+        self._longest_retry_after = URGENT.most if self._urgent else _LONGEST_RETRY_AFTER
         self._interrupted = False
-        self._state = Watching(self._read, self._tokens, labelled=self._label_selector is not None)
-        self._before_unserved: dict[Key, V] = {}
+        self._state = Watching(self._read, self._index_keys, labelled=self._label_selector is not None)
+        self._objects_before_unserved: dict[Key, V] = {}
         self._failures = 0
         # Whether the last watch ended because its version was too old, and none has been healthy since.
-        self._outdated = False
+        self._last_watch_expired = False
         self._heard = float("-inf")
         self._failing_since = float("inf")
 
@@ -157,22 +164,22 @@ class Reflector(Generic[V]):
 
         If the kind returns, the caller compares this with the new list to find the deleted objects.
         """
-        return self._state.objects if self.served else self._before_unserved
+        return self._state.objects if self.served else self._objects_before_unserved
 
-    def by_index(self, token: str) -> list[V]:
+    def by_index(self, index_key: str) -> list[V]:
         """Return the cached values of the objects with this index key, such as a Node's provider id."""
-        return self._state.by_index(token)
+        return self._state.by_index(index_key)
 
     def feed(self, item: Object) -> None:
         """Put the response to our own write into the cache, unless the watch has delivered a later one.
 
         The object has to match the selectors: only the server evaluates them.
         """
-        self._report(self._state.fed(item))
+        self._report_change(self._state.fed(item))
 
     def forget(self, namespace: str | None, name: str, uid: str | None = None) -> None:
         """Remove an object that the server reported gone: by a 404, or by a deletion without finalizers."""
-        self._report(self._state.remove_gone((namespace or "", name), uid))
+        self._report_change(self._state.remove_gone((namespace or "", name), uid))
 
     def is_gone(self, namespace: str | None, name: str) -> bool:
         """Whether the server reported this name's object deleted. A live read is then unnecessary."""
@@ -196,25 +203,27 @@ class Reflector(Generic[V]):
         later. That saves a connection if the cache is dropped by then.
         """
         was_served = self._state.served
-        brief = self._brief and not self.synced.is_set()
-        if not brief:
+        from_server_cache = self._brief and not self.synced.is_set()
+        if not from_server_cache:
             self._state.listing()
         try:
-            result = await self._gateway.list(self.resource, *self._selection, cached=brief)
+            result = await self._gateway.list(self.resource, *self._selection, cached=from_server_cache)
             changes = self._state.listed(result.each(), result.resource_version)
         except NotFound as error:
-            return self._not_served(error)
+            return self._handle_not_served(error)
         except ApiError as error:
-            return self._failed(error)
+            return self._back_off(error)
         self._interrupted = False
-        self._alive()
+        self._record_response()
         if not was_served:
             _LOG.info("the API server now serves this kind", extra={"resource": self.resource.label})
             self._on_served_change(True)  # noqa: FBT003 - the callback's only argument
         for change in changes:
-            self._report(change)
+            self._report_change(change)
         self.synced.set()
-        return (_MOMENT if len(self) else _MOMENT_IF_EMPTY) if brief else 0.0
+        if not from_server_cache:
+            return 0.0
+        return _BRIEF_WATCH_DELAY if len(self) else _BRIEF_WATCH_DELAY_IF_EMPTY
 
     async def _watch(self, version: str) -> float:
         """Follow one watch from `version` until it ends. Return the seconds until the next step.
@@ -222,12 +231,12 @@ class Reflector(Generic[V]):
         Apply each event to the cache. After an interrupted watch, first check for a restore of etcd: the
         server would accept a watch from a version in its future, and send nothing.
         """
-        seconds = self._random.uniform(*self._lasting)
+        timeout_seconds = self._random.uniform(*self._lasting)
         begun = self._clock.monotonic()
-        delivered = False
+        got_event = False
         error = None
         try:
-            if self._interrupted and await self._went_back():
+            if self._interrupted and await self._versions_went_back():
                 _LOG.warning(
                     "resource versions went back, as after a restore of etcd; listing again",
                     extra={"resource": self.resource.label},
@@ -239,59 +248,59 @@ class Reflector(Generic[V]):
                     self.resource,
                     *self._selection,
                     resource_version=version,
-                    timeout_seconds=seconds,
-                    opened=self._alive,
+                    timeout_seconds=timeout_seconds,
+                    opened=self._record_response,
                 )
             ) as events:
                 async for event in events:
-                    delivered = True
-                    self._alive()
-                    self._report(self._state.event(event))
+                    got_event = True
+                    self._record_response()
+                    self._report_change(self._state.event(event))
         except ApiError as raised:
             error = raised
-        lasted = self._clock.monotonic() - begun
-        self._interrupted = error is not None or abs(lasted - seconds) > _PUNCTUAL
+        lasted_seconds = self._clock.monotonic() - begun
+        self._interrupted = error is not None or abs(lasted_seconds - timeout_seconds) > _TIMEOUT_TOLERANCE
         # A restored server may have passed our version by the time that it answers.
         if isinstance(error, Unavailable) and error.request.verb == "list":
             self._state.expired()
-        settled = lasted >= _SETTLED
         # Events followed by "too old" are no progress, so the back-off must not start again.
-        if settled or (delivered and not isinstance(error, Gone | NotFound)):
+        made_progress = got_event and not isinstance(error, Gone | NotFound)
+        if made_progress or lasted_seconds >= _HEALTHY_AFTER:
             self._failures = 0
-            self._outdated = False
-        return self._delay_after(error)
+            self._last_watch_expired = False
+        return self._handle_watch_end(error)
 
-    async def _went_back(self) -> bool:
+    async def _versions_went_back(self) -> bool:
         """Ask the server whether its resourceVersion is older than ours, as after a restore of etcd."""
         current = await self._gateway.current_version(self.resource, self._namespace, self._field_selector)
         return self._state.went_back(current)
 
-    def _delay_after(self, error: ApiError | None) -> float:
+    def _handle_watch_end(self, error: ApiError | None) -> float:
         """Count the end of a watch, and return the seconds to wait. After a 410 or a 404, a list follows."""
         # A 404 may mean that the kind is no longer served. A list will tell. The version is useless anyway.
         if isinstance(error, Gone | NotFound):
-            self._count("gone")
+            self._count_watch_end("gone")
             self._state.expired()
-            again = self._outdated
-            self._outdated = True
-            delay = self._failed(error)
+            expired_twice = self._last_watch_expired
+            self._last_watch_expired = True
+            delay = self._back_off(error)
             # List at once after the first "too old". Pause for a server that always answers this.
-            return delay if again else 0.0
+            return delay if expired_twice else 0.0
         if error is not None:
-            self._count("error")
-            return self._failed(error)
-        self._count("end")
+            self._count_watch_end("error")
+            return self._back_off(error)
+        self._count_watch_end("end")
         self._failures += 1
         return self._backoff.delay(self._failures, self._random)
 
-    def _count(self, reason: str) -> None:
+    def _count_watch_end(self, reason: str) -> None:
         """Count the end of a watch for metrics. `reason` is `end`, `gone` or `error`."""
         self.restart_reasons[reason] += 1
         self._on_end(reason)
 
-    def _not_served(self, error: NotFound) -> float:
+    def _handle_not_served(self, error: NotFound) -> float:
         """Record that the kind is not served, and return the seconds until the next list."""
-        self._before_unserved = self.last_known()
+        self._objects_before_unserved = self.last_known()
         if self._state.unserved():
             _LOG.warning("%s", error, extra={"resource": self.resource.label})
             self._on_served_change(False)  # noqa: FBT003 - the callback's only argument
@@ -301,38 +310,41 @@ class Reflector(Generic[V]):
         self.synced.set()
         return RECHECK_INTERVAL * self._random.uniform(0.8, 1.2)
 
-    def _failed(self, error: ApiError) -> float:
+    def _back_off(self, error: ApiError) -> float:
         """Record and log a failed request, and return the back-off in seconds."""
         self._failures += 1
         self.failing = error
         self._failing_since = min(self._failing_since, self._clock.monotonic())
         self._on_failing()
-        # Warn about missing permissions, which a person has to fix; a server that is down comes back by
-        # itself. Not at the first failure: a starting server forbids everything until it has read its roles.
-        for_people = isinstance(error, Forbidden | Unauthorized) and self._failures > 1
-        level = logging.WARNING if for_people else logging.INFO
-        # An urgent reflector fails every two seconds, so log ever more seldom.
+        self._log_failure(error)
+        retry_after = min(error.retry_after or 0.0, self._longest_retry_after)
+        return max(self._backoff.delay(self._failures, self._random), retry_after)
+
+    def _log_failure(self, error: ApiError) -> None:
+        count_is_power_of_two = self._failures.bit_count() == 1
+        if self._urgent and not count_is_power_of_two:
+            # An urgent reflector fails every two seconds, so log ever more seldom.
+            level = logging.DEBUG
+        elif isinstance(error, Forbidden | Unauthorized) and self._failures > 1:
+            # A person has to fix missing permissions; a server that is down comes back by itself. Not at the
+            # first failure: a starting server forbids everything until it has read its roles.
+            level = logging.WARNING
+        else:
+            level = logging.INFO
         _LOG.log(
-            level if self._backoff is STREAM or self._failures.bit_count() == 1 else logging.DEBUG,
-            "%s; retrying",
-            error,
-            extra={"resource": self.resource.label, "failures": self._failures},
-        )
-        return max(
-            self._backoff.delay(self._failures, self._random),
-            min(error.retry_after or 0.0, self._longest_retry_after),
+            level, "%s; retrying", error, extra={"resource": self.resource.label, "failures": self._failures}
         )
 
-    def _alive(self) -> None:
+    def _record_response(self) -> None:
         """Record that the server has responded, and clear the last failure."""
         self._heard = self._clock.monotonic()
-        failed = self.failing is not None
+        was_failing = self.failing is not None
         self.failing = None
         self._failing_since = float("inf")
-        if failed:
+        if was_failing:
             self._on_failing()
 
-    def _report(self, change: CacheChange[V] | None) -> None:
+    def _report_change(self, change: CacheChange[V] | None) -> None:
         """Call `on_change` with a change of the cache; None means that nothing has changed."""
         if change is not None:
             self._on_change(change.key, change.old, change.new)

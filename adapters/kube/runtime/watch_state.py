@@ -42,11 +42,11 @@ Read: TypeAlias = Callable[[Object, V | None], V]
 """Returns what the cache keeps of an object, given its previous value, or None in a list. Must not raise."""
 
 
-Tokens: TypeAlias = Callable[[V], Iterable[str]]
-"""Returns the tokens by which an object can be found, besides its key, such as a Node's provider id."""
+IndexKeys: TypeAlias = Callable[[V], Iterable[str]]
+"""Returns the index keys of an object: texts by which `by_index` finds it, such as a Node's provider id."""
 
 
-_MOST_GONE = 50_000
+_MAX_GONE_KEYS = 50_000
 
 
 def whole(item: Object, _before: Object | None) -> Object:
@@ -54,7 +54,7 @@ def whole(item: Object, _before: Object | None) -> Object:
     return item
 
 
-def no_tokens(_value: object) -> tuple[str, ...]:
+def no_index_keys(_value: object) -> tuple[str, ...]:
     """Return no index keys: the default for a cache whose objects are found only by their names."""
     return ()
 
@@ -69,9 +69,18 @@ class CacheChange(Generic[V]):
 
 
 class _Stamp(NamedTuple):
+    """Identifies one state of one object."""
+
     uid: str
     version: str
-    content: int = 0
+    content_hash: int = 0
+
+
+class _Undelivered(NamedTuple):
+    """Our own writes and the known deletions that the watch has not delivered yet."""
+
+    writes: dict[Key, _Stamp]
+    deletions: dict[Key, _Stamp]
 
 
 class Watching(Generic[V]):
@@ -85,19 +94,22 @@ class Watching(Generic[V]):
         served: False after the server has said that it does not serve the kind, until a list succeeds.
     """
 
-    def __init__(self, read: Read[V], tokens: Tokens[V] = no_tokens, *, labelled: bool = False) -> None:
+    def __init__(
+        self, read: Read[V], index_keys: IndexKeys[V] = no_index_keys, *, labelled: bool = False
+    ) -> None:
         """Start with an empty cache and no resourceVersion, so that the first step is a list.
 
-        `read` returns what the cache keeps of an object, and `tokens` its index keys. `labelled` says that
-        the watch has a label selector, so that a DELETED event may only mean a removed label.
+        `read` returns what the cache keeps of an object, and `index_keys` its keys for `by_index`.
+        `labelled` says that the watch has a label selector, so that a DELETED event may only mean a removed
+        label.
         """
         self.objects: dict[Key, V] = {}
         self.version: str | None = None
         self.served = True
         self._read = read
-        self._tokens = tokens
+        self._index_keys = index_keys
         self._labelled = labelled
-        self._by_token: ReverseIndex[Key, str] = ReverseIndex()
+        self._index: ReverseIndex[Key, str] = ReverseIndex()
         self._stamps: dict[Key, _Stamp] = {}
         self._ahead: set[Key] = set()
         # Names of objects that the server has reported as deleted. A lost entry costs a live read.
@@ -105,15 +117,15 @@ class Watching(Generic[V]):
         # Deleted objects whose deletion the watch has not delivered yet. A uid is never used again.
         self._buried: dict[Key, _Stamp] = {}
         # The last version that the watch has reached. It stays when `version` expires.
-        self._reached = ""
-        self._overruled: tuple[dict[Key, _Stamp], dict[Key, _Stamp]] = ({}, {})
+        self._reached_version = ""
+        self._undelivered_before_list = _Undelivered(writes={}, deletions={})
 
     def went_back(self, current: str) -> bool:
         """Whether the server's current version is older than one that a list or the watch has reached.
 
         That happens after a restore of etcd. The cache then has to be listed again.
         """
-        return older(current, self._reached)
+        return older(current, self._reached_version)
 
     def listing(self) -> None:
         """Remember our own writes and deletions that the watch has not delivered, before a list is sent.
@@ -121,61 +133,80 @@ class Watching(Generic[V]):
         A consistent list includes them all. So `listed` lets the list overrule them, even if a restore of
         etcd has set the versions back.
         """
-        self._overruled = ({key: self._stamps[key] for key in self._ahead}, dict(self._buried))
+        writes = {key: self._stamps[key] for key in self._ahead}
+        self._undelivered_before_list = _Undelivered(writes=writes, deletions=dict(self._buried))
 
     def listed(self, items: Iterable[Object], version: str) -> list[CacheChange[V]]:
         """Replace the cache by the items of a list at `version`, and return the difference.
 
         Our own writes (`ahead`) and deletions (`buried`) that are newer than the list stay in effect. The
         list overrules those from before its request, and all of them if versions went back after a restore of
-        etcd. A stamp is an object's uid, version and content hash. If `items` raises, nothing changes.
+        etcd. If `items` raises, nothing changes.
         """
-        before = self.objects
-        stamps = self._stamps
-        after: dict[Key, V] = {}
-        stamped: dict[Key, _Stamp] = {}
-        written, deleted = (stamps, self._buried) if self.went_back(version) else self._overruled
-        graves = {key: stamp for key, stamp in self._buried.items() if deleted.get(key) != stamp}
-        buried = {key: stamp for key, stamp in graves.items() if older(version, stamp.version)}
+        overruled = self._overruled_by_list(version)
+        deletions = {
+            key: stamp for key, stamp in self._buried.items() if overruled.deletions.get(key) != stamp
+        }
+        buried = {key: stamp for key, stamp in deletions.items() if older(version, stamp.version)}
+        objects: dict[Key, V] = {}
+        stamps: dict[Key, _Stamp] = {}
         for item in items:
-            if (key := key_of(item)) is None:
+            key = key_of(item)
+            if key is None:
                 continue
-            stamp = _with_content(_stamp(item), item)
-            if key in graves and self._is_buried(key, stamp):
+            stamp = _with_content_hash(_stamp_of(item), item)
+            if key in deletions and self._is_buried(key, stamp):
                 buried[key] = self._buried[key]
                 continue
-            stamped[key] = stamp
+            stamps[key] = stamp
+            is_unchanged = key in self.objects and self._stamps[key] == stamp
             # Nothing of a changed object is used again: a restored server also repeats generations.
-            after[key] = before[key] if key in before and stamps[key] == stamp else self._read(item, None)
-        ahead = {
-            key
-            for key in self._ahead
-            if older(version, stamps[key].version) and written.get(key) != stamps[key]
-        }
-        after.update({key: before[key] for key in ahead})
-        stamped.update({key: stamps[key] for key in ahead})
-        self.objects = after
-        self._stamps = stamped
+            objects[key] = self.objects[key] if is_unchanged else self._read(item, None)
+        ahead = self._keys_ahead_of_list(version, overruled)
+        for key in ahead:
+            objects[key] = self.objects[key]
+            stamps[key] = self._stamps[key]
         self.version = version
+        self._reached_version = version
         self.served = True
         self._ahead = ahead
         self._buried = buried
-        self._reached = version
-        self._overruled = ({}, {})
-        self._gone -= after.keys()
+        self._undelivered_before_list = _Undelivered(writes={}, deletions={})
+        return self._replace_cache(objects, stamps)
+
+    def _overruled_by_list(self, version: str) -> _Undelivered:
+        """Return the writes and deletions that a list at `version` overrules, whatever their versions."""
+        if self.went_back(version):
+            return _Undelivered(writes=self._stamps, deletions=self._buried)
+        return self._undelivered_before_list
+
+    def _keys_ahead_of_list(self, version: str, overruled: _Undelivered) -> set[Key]:
+        """Return the keys of our own writes that are newer than a list at `version`, and not overruled."""
+        ahead = set()
+        for key in self._ahead:
+            stamp = self._stamps[key]
+            if older(version, stamp.version) and overruled.writes.get(key) != stamp:
+                ahead.add(key)
+        return ahead
+
+    def _replace_cache(self, objects: dict[Key, V], stamps: dict[Key, _Stamp]) -> list[CacheChange[V]]:
+        """Replace all cached objects, update the index, and return the difference."""
         changes = [
-            CacheChange(key, old, after.get(key))
-            for key, old in before.items()
-            if key not in after or stamps[key] != stamped[key]
+            CacheChange(key, old, objects.get(key))
+            for key, old in self.objects.items()
+            if key not in objects or self._stamps[key] != stamps[key]
         ]
-        changes += [CacheChange(key, None, new) for key, new in after.items() if key not in before]
+        changes += [CacheChange(key, None, new) for key, new in objects.items() if key not in self.objects]
+        self.objects = objects
+        self._stamps = stamps
+        self._gone -= objects.keys()
         for change in changes:
-            self._by_token.put(change.key, self._tokens(change.new) if change.new is not None else ())
+            self._index.put(change.key, self._index_keys(change.new) if change.new is not None else ())
         return changes
 
-    def by_index(self, token: str) -> list[V]:
+    def by_index(self, index_key: str) -> list[V]:
         """Return the cached values of the objects with this index key, such as a Node's provider id."""
-        return [self.objects[key] for key in self._by_token.of(token)]
+        return [self.objects[key] for key in self._index.of(index_key)]
 
     def is_gone(self, key: Key) -> bool:
         """Whether the server reported this name's object deleted, and no other of that name since."""
@@ -195,12 +226,15 @@ class Watching(Generic[V]):
     def event(self, event: WatchEvent) -> CacheChange[V] | None:
         """Apply a watch event. Return None if the cache does not change."""
         if version := event.resource_version:
-            self.version = self._reached = version
-        if event.type not in ("ADDED", "MODIFIED", "DELETED") or (key := key_of(event.object)) is None:
+            self.version = self._reached_version = version
+        if event.type not in ("ADDED", "MODIFIED", "DELETED"):
+            return None
+        key = key_of(event.object)
+        if key is None:
             return None
         if event.type == "DELETED":
-            return self._deleted(key, event.object)
-        return self._seen(key, event.object)
+            return self._apply_deleted(key, event.object)
+        return self._apply_added_or_modified(key, event.object)
 
     def fed(self, item: Object) -> CacheChange[V] | None:
         """Put the response to our own write into the cache, so that the next reconcile sees it.
@@ -208,19 +242,28 @@ class Watching(Generic[V]):
         Ignore it, and return None, if the cache has this or a later version, or the object was deleted since.
         Otherwise the key is ahead of the watch, whose older events about it are then ignored.
         """
-        if not self.served or (key := key_of(item)) is None:
+        if not self.served:
             return None
-        stamp = _stamp(item)
-        old = self._stamps.get(key)
-        if old is not None and (older(stamp.version, old.version) or _same(old, stamp)):
+        key = key_of(item)
+        if key is None:
+            return None
+        stamp = _stamp_of(item)
+        cached_stamp = self._stamps.get(key)
+        if cached_stamp is not None and (
+            older(stamp.version, cached_stamp.version) or _is_same_version(cached_stamp, stamp)
+        ):
             return None
         if self._is_buried(key, stamp):
             return None
         # The watch has passed this version and the cache has no such object: it has been deleted since.
-        if old is None and self._reached and not older(self._reached, stamp.version, unknown=True):
+        if cached_stamp is None and self._has_reached(stamp.version):
             return None
         self._ahead.add(key)
         return self._put(key, stamp, item)
+
+    def _has_reached(self, version: str) -> bool:
+        """Whether a list or the watch has reached this version. False if the versions cannot be compared."""
+        return not older(self._reached_version, version, unknown=True)
 
     def remove_gone(self, key: Key, uid: str | None) -> CacheChange[V] | None:
         """Remove an object that the server reported gone. Return None if that name and uid are not cached.
@@ -247,50 +290,50 @@ class Watching(Generic[V]):
         Returns:
             Whether the kind counted as served before.
         """
-        news = self.served
+        was_served = self.served
         self.objects = {}
         self._stamps = {}
         self.version = None
         self.served = False
-        self._by_token = ReverseIndex()
+        self._index = ReverseIndex()
         self._ahead = set()
         self._buried = {}
-        self._reached = ""
+        self._reached_version = ""
         self._gone.clear()
-        return news
+        return was_served
 
-    def _seen(self, key: Key, item: Object) -> CacheChange[V] | None:
+    def _apply_added_or_modified(self, key: Key, item: Object) -> CacheChange[V] | None:
         """Apply an ADDED or MODIFIED event, unless it is stale or changes nothing.
 
         An event is stale if it is about an object known to be deleted (buried), or is older than our own
         write in the cache (ahead).
         """
-        stamp = _stamp(item)
-        old = self._stamps.get(key)
+        stamp = _stamp_of(item)
+        cached_stamp = self._stamps.get(key)
         if self._is_buried(key, stamp):
             return None
-        if old is not None:
-            if key in self._ahead and older(stamp.version, old.version):
+        if cached_stamp is not None:
+            if key in self._ahead and older(stamp.version, cached_stamp.version):
                 return None
             self._ahead.discard(key)
-            if _same(old, stamp):
+            if _is_same_version(cached_stamp, stamp):
                 return None
         self._buried.pop(key, None)
         return self._put(key, stamp, item)
 
-    def _deleted(self, key: Key, item: Object) -> CacheChange[V] | None:
+    def _apply_deleted(self, key: Key, item: Object) -> CacheChange[V] | None:
         """Apply a DELETED event, unless it is stale or the object is not cached.
 
         An event is stale if the object was removed already (buried), or if our own write in the cache is
         newer (ahead).
         """
-        stamp = _stamp(item)
-        old = self._stamps.get(key)
+        stamp = _stamp_of(item)
+        cached_stamp = self._stamps.get(key)
         if self._is_buried(key, stamp):
             if self._buried[key].uid == stamp.uid:
                 del self._buried[key]
             return None
-        if old is None or (key in self._ahead and older(stamp.version, old.version)):
+        if cached_stamp is None or (key in self._ahead and older(stamp.version, cached_stamp.version)):
             return None
         if not self._labelled or (item.get("metadata") or {}).get("deletionTimestamp"):
             # The server also reports an object as deleted when it loses the label that the watch selects.
@@ -299,7 +342,7 @@ class Watching(Generic[V]):
 
     def _note_gone(self, key: Key) -> None:
         """Remember that an object was deleted, which saves a live read. Forget all if there are too many."""
-        if len(self._gone) >= _MOST_GONE:
+        if len(self._gone) >= _MAX_GONE_KEYS:
             self._gone.clear()
         self._gone.add(key)
 
@@ -319,23 +362,26 @@ class Watching(Generic[V]):
         old = self.objects.get(key)
         self._gone.discard(key)
         new = self._read(item, old)
-        self.objects[key], self._stamps[key] = new, _with_content(stamp, item)
-        self._by_token.put(key, self._tokens(new))
+        self._stamps[key] = _with_content_hash(stamp, item)
+        self.objects[key] = new
+        self._index.put(key, self._index_keys(new))
         return CacheChange(key, old, new)
 
     def _drop(self, key: Key) -> CacheChange[V]:
         """Remove an object from the cache and its index, and return the change."""
         self._ahead.discard(key)
         del self._stamps[key]
-        self._by_token.put(key, ())
+        self._index.put(key, ())
         return CacheChange(key, self.objects.pop(key), None)
 
 
 def key_of(item: Object) -> Key | None:
     """Return the key of an object; None if it has no name. No API server sends such an object."""
     metadata = item.get("metadata")
-    name = metadata.get("name") if isinstance(metadata, dict) else None
-    if not isinstance(metadata, dict) or not isinstance(name, str) or not name:
+    if not isinstance(metadata, dict):
+        return None
+    name = metadata.get("name")
+    if not isinstance(name, str) or not name:
         return None
     namespace = metadata.get("namespace")
     return (sys.intern(namespace) if isinstance(namespace, str) else "", sys.intern(name))
@@ -343,22 +389,22 @@ def key_of(item: Object) -> Key | None:
 
 def version_of(item: Object) -> str:
     """Return the resourceVersion; empty if there is none."""
-    return _stamp(item).version
+    return _stamp_of(item).version
 
 
-def _stamp(item: Object) -> _Stamp:
+def _stamp_of(item: Object) -> _Stamp:
     """Return an object's uid and resourceVersion, by which the cache detects stale events."""
     metadata = item.get("metadata")
-    found: dict[str, Any] = metadata if isinstance(metadata, dict) else {}
-    uid = found.get("uid")
-    version = found.get("resourceVersion")
+    fields: dict[str, Any] = metadata if isinstance(metadata, dict) else {}
+    uid = fields.get("uid")
+    version = fields.get("resourceVersion")
     # Save memory: other objects refer to this one by the same uid.
     return _Stamp(
         sys.intern(uid) if isinstance(uid, str) else "", version if isinstance(version, str) else ""
     )
 
 
-def _with_content(stamp: _Stamp, item: Object) -> _Stamp:
+def _with_content_hash(stamp: _Stamp, item: Object) -> _Stamp:
     """Return an object's stamp (uid and resourceVersion) with a hash of its content added.
 
     After a restore of etcd, the server may give out the same version for other content. The hash leaves out
@@ -371,15 +417,15 @@ def _with_content(stamp: _Stamp, item: Object) -> _Stamp:
 
 def older(one: str, other: str, *, unknown: bool = False) -> bool:
     """Whether version `one` is older than `other`; `unknown` if they cannot be compared."""
-    if not (_decimal(one) and _decimal(other)):
+    if not (_is_decimal(one) and _is_decimal(other)):
         return unknown
     return int(one) < int(other)
 
 
-def _decimal(version: str) -> bool:
+def _is_decimal(version: str) -> bool:
     return version.isascii() and version.isdigit()
 
 
-def _same(old: _Stamp, new: _Stamp) -> bool:
+def _is_same_version(old: _Stamp, new: _Stamp) -> bool:
     """Whether two stamps are the same version of the same object."""
     return bool(old.version) and (old.uid, old.version) == (new.uid, new.version)

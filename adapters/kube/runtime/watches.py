@@ -15,7 +15,7 @@ from fivespot.adapters.kube.client.errors import ApiError, Forbidden, KindNotSer
 from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Object, Resource
 from fivespot.adapters.kube.runtime.reflector import Reflector
-from fivespot.adapters.kube.runtime.watch_state import Key, Read, Tokens, V, no_tokens
+from fivespot.adapters.kube.runtime.watch_state import IndexKeys, Key, Read, V, no_index_keys
 from fivespot.adapters.telemetry.health import Check
 from fivespot.adapters.telemetry.metrics import Metrics
 from fivespot.core.bodies import labels_of
@@ -23,13 +23,13 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.ports import Clock
 
 _LOG: Final = logging.getLogger(__name__)
-_LOOK_AGAIN: Final = 30.0
-_TRY_AGAIN: Final = 5.0
-_BETTER: Final = 300.0
+_UNSERVED_RETRY_SECONDS: Final = 30.0
+_ERROR_RETRY_SECONDS: Final = 5.0
+_VERSION_CHECK_SECONDS: Final = 300.0
 """Seconds between checks whether the preferred version is served now. Kinds are upgraded once in months."""
 UNRELIABLE_AFTER: Final = 15.0
 """Seconds for which a stream may be forbidden, or a `perishable` one fail, before its cache is unreliable."""
-_ALIVE: Final = 60.0
+_UNHEALTHY_AFTER: Final = 60.0
 """Seconds for which a stream may fail before the health checks report it."""
 
 
@@ -58,7 +58,7 @@ class WatchSpec(Generic[V]):
     urgent: bool = attrs.field(default=False, eq=False)
     perishable: bool = attrs.field(default=False, eq=False)
     read: Read[V] = attrs.field(eq=False, repr=False)
-    tokens: Tokens[V] = attrs.field(default=no_tokens, eq=False, repr=False)
+    tokens: IndexKeys[V] = attrs.field(default=no_index_keys, eq=False, repr=False)
 
 
 Changed: TypeAlias = Callable[[WatchSpec[Any], Key, Any, Any], None]
@@ -76,7 +76,7 @@ class _Running:
     denied: Forbidden | None = None
     failing_since: float = math.inf
     fault: FivespotError | None = None
-    earlier: dict[Key, Any] = attrs.field(factory=dict)
+    earlier_objects: dict[Key, Any] = attrs.field(factory=dict)
     """The objects of earlier reflectors, until a list shows which of them were deleted meanwhile."""
 
 
@@ -109,9 +109,9 @@ class Watches:
         else:
             self._wanted.pop(user, None)
         for stream in sorted(wanted - before, key=lambda stream: stream.kind):
-            self._join(user, stream)
+            self._add_user(user, stream)
         for stream in before - wanted:
-            self._leave(user, stream)
+            self._remove_user(user, stream)
 
     def reflector(self, stream: WatchSpec[V]) -> Reflector[V] | None:
         """Return the cache of a stream; None while its kind is not known to be served."""
@@ -170,21 +170,24 @@ class Watches:
 
     def checks(self, required: Collection[WatchSpec[Any]] = ()) -> list[Check]:
         """Return a health check for every stream. An unserved kind is a problem only if it is required."""
-        return [
-            Check(f"watch {stream.kind}{f'.{stream.group}' if stream.group else ''}", problem)
-            for stream in self._running
-            for problem in [self._problem(stream, required=stream in required)]
-        ]
+        checks = []
+        for stream in self._running:
+            name = f"{stream.kind}.{stream.group}" if stream.group else stream.kind
+            problem = self._readiness_problem(stream, required=stream in required)
+            checks.append(Check(f"watch {name}", problem))
+        return checks
 
-    def _problem(self, stream: WatchSpec[Any], *, required: bool) -> str:
+    def _readiness_problem(self, stream: WatchSpec[Any], *, required: bool) -> str:
         """Return why a stream fails its readiness check; empty if it passes."""
         if not self.served(stream):
-            return f"{self.fault(stream) or 'the kind is not served'}" if required else ""
+            if not required:
+                return ""
+            return str(self.fault(stream) or "the kind is not served")
         if self.pending(stream):
             return "it has not been read yet"
         fault = self.fault(stream)
         reflector = self.reflector(stream)
-        if fault is None or (reflector is not None and reflector.failing_for < _ALIVE):
+        if fault is None or (reflector is not None and reflector.failing_for < _UNHEALTHY_AFTER):
             return ""
         return str(fault)
 
@@ -197,7 +200,7 @@ class Watches:
         self._wanted.clear()
         await asyncio.gather(*self._stopping, return_exceptions=True)
 
-    def _join(self, user: str, stream: WatchSpec[Any]) -> None:
+    def _add_user(self, user: str, stream: WatchSpec[Any]) -> None:
         """Add a user to a shared watch, and start the watch if this is its first user."""
         running = self._running.get(stream)
         if running is None:
@@ -205,7 +208,7 @@ class Watches:
             running.task = asyncio.create_task(self._run(stream, running), name=f"watch {stream.kind}")
         running.users.add(user)
 
-    def _leave(self, user: str, stream: WatchSpec[Any]) -> None:
+    def _remove_user(self, user: str, stream: WatchSpec[Any]) -> None:
         """Remove a user from a shared watch, and stop the watch if this was its last user."""
         running = self._running[stream]
         running.users.discard(user)
@@ -225,37 +228,41 @@ class Watches:
         Reuse nothing then: a CRD may come back with another version or another plural.
         """
         while True:
-            resource = await self._resolve(stream, running)
-            lost = asyncio.Event()
-            running.reflector = reflector = self._made(stream, running, resource, lost)
-            following = asyncio.create_task(self._follow(reflector), name=f"follow {resource.label}")
-            reporting = asyncio.create_task(self._report_when_synced(stream, running, reflector))
+            resource = await self._resolve_until_served(stream, running)
+            unserved = asyncio.Event()
+            running.reflector = reflector = self._new_reflector(stream, running, resource, unserved)
+            reflector_task = asyncio.create_task(
+                self._keep_running(reflector), name=f"follow {resource.label}"
+            )
+            report_task = asyncio.create_task(self._report_when_synced(stream, running, reflector))
             try:
-                await self._until_lost(stream, resource, lost)
+                await self._wait_until_resource_changes(stream, resource, unserved)
             finally:
-                await cancel_and_wait(following, reporting)
-            running.earlier |= reflector.last_known()
+                await cancel_and_wait(reflector_task, report_task)
+            running.earlier_objects |= reflector.last_known()
             running.reflector = None
-            running.served = not lost.is_set()
+            running.served = not unserved.is_set()
             running.denied = None
-            self._report(stream, running)
+            self._report_state(stream, running)
             if math.isinf(reflector.age):
                 # Discovery names the kind, but no list has succeeded. Pause, so as not to flood the server.
-                await self._pause(stream, _TRY_AGAIN)
+                await self._pause(stream, _ERROR_RETRY_SECONDS)
 
-    async def _until_lost(self, stream: WatchSpec[Any], resource: Resource, lost: asyncio.Event) -> None:
+    async def _wait_until_resource_changes(
+        self, stream: WatchSpec[Any], resource: Resource, unserved: asyncio.Event
+    ) -> None:
         """Wait until the kind is no longer served, or until discovery finds a better version to watch."""
-        while not lost.is_set():
+        while not unserved.is_set():
             if stream.version in (None, resource.version):
-                await lost.wait()
+                await unserved.wait()
                 return
-            pause = _BETTER * JITTER.uniform(0.8, 1.2)
-            await event_or_time(lost, self._clock, self._clock.monotonic() + pause)
+            pause = _VERSION_CHECK_SECONDS * JITTER.uniform(0.8, 1.2)
+            await event_or_time(unserved, self._clock, self._clock.monotonic() + pause)
             with contextlib.suppress(ApiError, KindNotServed):
                 if await self._gateway.resolve(stream.group, stream.kind, stream.version) != resource:
                     return
 
-    async def _follow(self, reflector: Reflector[Any]) -> None:
+    async def _keep_running(self, reflector: Reflector[Any]) -> None:
         """Run the reflector. Log unexpected errors and restart it, or the cache would go stale unnoticed."""
         while True:
             try:
@@ -264,14 +271,14 @@ class Watches:
                 _LOG.exception(
                     "unexpected error in a watch; restarting it", extra={"resource": reflector.resource.label}
                 )
-            await self._clock.sleep_until(self._clock.monotonic() + _TRY_AGAIN)
+            await self._clock.sleep_until(self._clock.monotonic() + _ERROR_RETRY_SECONDS)
 
-    def _made(
-        self, stream: WatchSpec[V], running: _Running, resource: Resource, lost: asyncio.Event
+    def _new_reflector(
+        self, stream: WatchSpec[V], running: _Running, resource: Resource, unserved: asyncio.Event
     ) -> Reflector[V]:
         """Return a new reflector for a stream, with callbacks to this object.
 
-        The reflector sets `lost` when the server stops serving the kind.
+        The reflector sets `unserved` when the server stops serving the kind.
         """
         self._metrics.expect_watch(stream.kind)
         return Reflector(
@@ -284,9 +291,9 @@ class Watches:
             urgent=stream.urgent,
             clock=self._clock,
             read=stream.read,
-            tokens=stream.tokens,
-            on_change=lambda key, old, new: self._change(stream, key, old, new),
-            on_served_change=lambda served: None if served else lost.set(),
+            index_keys=stream.tokens,
+            on_change=lambda key, old, new: self._report_change(stream, key, old, new),
+            on_served_change=lambda served: None if served else unserved.set(),
             on_end=lambda reason: self._metrics.restarted(stream.kind, reason),
             on_failing=lambda: self._check_reliability(stream, running),
         )
@@ -299,7 +306,7 @@ class Watches:
         is not trusted during a long failure.
         """
         reflector = running.reflector
-        before = running.denied
+        was_denied = running.denied is not None
         now = self._clock.monotonic()
         recovered = False
         if reflector is None or reflector.failing is None:
@@ -311,10 +318,11 @@ class Watches:
             running.failing_since = now - reflector.failing_for
             if isinstance(reflector.failing, Forbidden) and reflector.failing_for >= UNRELIABLE_AFTER:
                 running.denied = reflector.failing
-        if recovered or (before is None) is not (running.denied is None):
-            self._report(stream, running)
+        is_denied = running.denied is not None
+        if recovered or is_denied != was_denied:
+            self._report_state(stream, running)
 
-    def _change(self, stream: WatchSpec[V], key: Key, old: V | None, new: V | None) -> None:
+    def _report_change(self, stream: WatchSpec[V], key: Key, old: V | None, new: V | None) -> None:
         """Report a change. Log unexpected errors: one object must not stop the changes of the others."""
         try:
             self._on_change(stream, key, old, new)
@@ -329,13 +337,13 @@ class Watches:
     ) -> None:
         """After the first list, report the objects that vanished since the last reflector, and tell users."""
         await reflector.synced.wait()
-        while reflector.served and running.earlier:
-            key, old = running.earlier.popitem()
+        while reflector.served and running.earlier_objects:
+            key, old = running.earlier_objects.popitem()
             if reflector.get(*key) is None:
-                self._change(stream, key, old, None)
-        self._report(stream, running)
+                self._report_change(stream, key, old, None)
+        self._report_state(stream, running)
 
-    async def _resolve(self, stream: WatchSpec[Any], running: _Running) -> Resource:
+    async def _resolve_until_served(self, stream: WatchSpec[Any], running: _Running) -> Resource:
         """Look up the resource of a stream's kind, and retry until the server serves it.
 
         Store each new error in `running`, log it, and notify the stream's users.
@@ -346,30 +354,31 @@ class Watches:
             try:
                 resource = await client.resolve(stream.group, stream.kind, stream.version)
             except KindNotServed as error:
-                wait = _LOOK_AGAIN
+                retry_seconds = _UNSERVED_RETRY_SECONDS
                 served = False
                 fault = error
             except ApiError as error:
                 # Does not say whether the kind is served.
-                wait = _TRY_AGAIN
+                retry_seconds = _ERROR_RETRY_SECONDS
                 served = running.served
                 fault = error
-            except Exception as error:  # noqa: BLE001 - such as a group that is invalid in a URL path; see _follow
-                wait = _LOOK_AGAIN
+            # Such as a group that is invalid in a URL path. No code awaits this task, so it must not end.
+            except Exception as error:  # noqa: BLE001
+                retry_seconds = _UNSERVED_RETRY_SECONDS
                 served = running.served
                 fault = FivespotError(f"kind {stream.kind} cannot be looked for: {error!r}")
             else:
                 running.served = True
                 running.fault = None
                 return resource
-            if (served, str(fault)) != (running.served, str(running.fault)):
+            if served != running.served or str(fault) != str(running.fault):
                 _LOG.warning("%s", fault)
                 running.served = served
                 running.fault = fault
-                self._report(stream, running)
+                self._report_state(stream, running)
             # Not earlier: discovery caches for that long that a kind was not found.
             jitter = JITTER.uniform(1.01, 1.2)
-            await self._pause(stream, wait * jitter)
+            await self._pause(stream, retry_seconds * jitter)
 
     async def _pause(self, stream: WatchSpec[Any], seconds: float) -> None:
         """Sleep before a kind is looked up again.
@@ -379,6 +388,6 @@ class Watches:
         """
         await self._clock.sleep_until(self._clock.monotonic() + (URGENT.most if stream.urgent else seconds))
 
-    def _report(self, stream: WatchSpec[Any], running: _Running) -> None:
+    def _report_state(self, stream: WatchSpec[Any], running: _Running) -> None:
         """Notify the users of a watch that its state has changed: it has synced, failed or recovered."""
         self._on_state(stream, frozenset(running.users))

@@ -21,7 +21,7 @@ from fivespot.adapters.kube.runtime.queue_state import K, Queue
 from fivespot.core.ports import Clock
 from fivespot.core.reconcile.urgency import Urgency
 
-_STALLED = 2.0
+_STALLED_AFTER = 2.0
 """Seconds since a regular worker took a key. Then they all wait for answers, and the processor is free."""
 
 
@@ -54,9 +54,8 @@ class WorkQueue(Generic[K]):
         """Create the empty queue, and the events with which it wakes the waiting workers."""
         self._since: dict[K, float] = {}
         self._queue: Queue[K] = Queue(self._backoff, self._urgency, self._tenant)
-        self._taken_at = self._clock.monotonic()
-        # In each group of workers, one waits for the clock and new keys. The others queue for its lock.
-        self._watchers: defaultdict[tuple[Urgency, int], _Watcher] = defaultdict(_Watcher)
+        self._last_regular_take_at = self._clock.monotonic()
+        self._groups: defaultdict[tuple[Urgency, int], _WorkerGroup] = defaultdict(_WorkerGroup)
         self._closed = False
         self._drained = asyncio.Event()
 
@@ -73,7 +72,7 @@ class WorkQueue(Generic[K]):
         """Enqueue the key. If a worker is processing it, it runs once more afterwards."""
         self._queue.add(key, urgency)
         self._since.setdefault(key, self._clock.monotonic())
-        self._notify()
+        self._wake_workers()
 
     def add_at(self, key: K, when: float | datetime) -> None:
         """Enqueue the key at a reading of the clock's `monotonic` (float) or of its `now` (datetime).
@@ -84,7 +83,7 @@ class WorkQueue(Generic[K]):
             self._queue.add_on(key, when)
         else:
             self._queue.add_at(key, when)
-        self._notify()
+        self._wake_workers()
 
     def retry(self, key: K, at_least: float | None = None) -> float:
         """Requeue a failed key after a back-off that grows with each failure. Return the delay in seconds.
@@ -94,7 +93,7 @@ class WorkQueue(Generic[K]):
             at_least: seconds that a server has asked to wait; limited to the longest back-off.
         """
         delay = self._queue.retry(key, self._clock.monotonic(), self._random, at_least or 0.0)
-        self._notify()
+        self._wake_workers()
         return delay
 
     def forget(self, key: K) -> None:
@@ -104,19 +103,20 @@ class WorkQueue(Generic[K]):
     def done(self, key: K) -> None:
         """End the processing of a key, after a success or a failure."""
         self._queue.done(key)
-        self._notify()
+        self._wake_workers()
 
     def close(self) -> None:
         """Hand out no more keys: waiting and later calls of `get` return None."""
         self._closed = True
-        self._notify()
+        self._wake_workers()
         self._drained.set()
 
     async def quiet(self) -> None:
         """Wait until no key waits, the workers are stalled, or the queue is closed. For low-priority work."""
         while len(self._queue) and not self._closed:
             now = self._clock.monotonic()
-            stalled_at = (self._taken_at if self.processing else now) + _STALLED
+            busy_since = self._last_regular_take_at if self.processing else now
+            stalled_at = busy_since + _STALLED_AFTER
             if stalled_at <= now:
                 return
             self._drained.clear()
@@ -150,39 +150,50 @@ class WorkQueue(Generic[K]):
         keys. `spare` is 0 for a regular worker. Otherwise the worker helps only while so many others are busy
         (`Queue.take`).
         """
-        watcher = self._watchers[least, spare]
-        async with watcher.turn:
+        group = self._groups[least, spare]
+        async with group.lock:
             while not self._closed:
-                now = self._clock.monotonic()
-                if (key := self._queue.take(now, self._clock.now(), least=least, spare=spare)) is not None:
-                    # A key whose time has just come has no entry in `_since`: it has not waited.
-                    self._waited(now - self._since.pop(key, now))
-                    if least is Urgency.ROUTINE and not spare:
-                        self._taken_at = now
-                    if len(self._queue):
-                        self._notify()
-                    else:
-                        self._drained.set()
+                key = self._take(least, spare)
+                if key is not None:
                     return key
-                watcher.news.clear()
-                watcher.waits_for = self._queue.next_due(), self._queue.next_date()
-                times = [when for when in watcher.waits_for if when is not None]
-                await event_or_time(watcher.news, self._clock, *times)
+                await self._wait_for_work(group)
             return None
 
-    def _notify(self) -> None:
-        """Wake the waiting workers if a key is ready for them, the next due time has changed, or on close.
+    def _take(self, least: Urgency, spare: int) -> K | None:
+        """Take a ready key if there is one, report how long it has waited, and wake the next worker."""
+        now = self._clock.monotonic()
+        key = self._queue.take(now, self._clock.now(), least=least, spare=spare)
+        if key is None:
+            return None
+        # A key whose time has just come has no entry in `_since`: it has not waited.
+        self._waited(now - self._since.pop(key, now))
+        if least is Urgency.ROUTINE and not spare:
+            self._last_regular_take_at = now
+        if len(self._queue):
+            self._wake_workers()
+        else:
+            self._drained.set()
+        return key
 
-        Workers that call `get` with the same arguments form a group, of which only one waits for news.
-        """
-        times = self._queue.next_due(), self._queue.next_date()
-        for group, watcher in self._watchers.items():
-            if self._closed or self._queue.ready(*group) or watcher.waits_for != times:
-                watcher.news.set()
+    async def _wait_for_work(self, group: "_WorkerGroup") -> None:
+        """Wait until `_wake_workers` wakes the group, or the next delayed key is due."""
+        group.wake_up.clear()
+        group.due_times = self._queue.next_due(), self._queue.next_date()
+        times = [when for when in group.due_times if when is not None]
+        await event_or_time(group.wake_up, self._clock, *times)
+
+    def _wake_workers(self) -> None:
+        """Wake the waiting workers if a key is ready for them, the next due time has changed, or on close."""
+        due_times = self._queue.next_due(), self._queue.next_date()
+        for (least, spare), group in self._groups.items():
+            if self._closed or self._queue.ready(least, spare) or group.due_times != due_times:
+                group.wake_up.set()
 
 
 @attrs.define(eq=False)
-class _Watcher:
-    turn: asyncio.Lock = attrs.field(factory=asyncio.Lock)
-    news: asyncio.Event = attrs.field(factory=asyncio.Event)
-    waits_for: tuple[float | None, datetime | None] = (None, None)
+class _WorkerGroup:
+    """The workers that call `get` with the same arguments. Only the holder of `lock` waits for work."""
+
+    lock: asyncio.Lock = attrs.field(factory=asyncio.Lock)
+    wake_up: asyncio.Event = attrs.field(factory=asyncio.Event)
+    due_times: tuple[float | None, datetime | None] = (None, None)

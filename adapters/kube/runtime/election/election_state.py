@@ -116,14 +116,14 @@ class Electing:
         self.led = False
         self.leads_until = _NEVER
         # The latest version seen. It stays when the Lease is deleted, since a candidate may create it again.
-        self._newest = ""
-        # `_newest` when the last request was sent. Its answer is older only after a restore of etcd.
-        self._newest_at_request = ""
-        # Whether `record` may be current. If not, the next step is a read.
-        self._known = False
+        self._newest_version = ""
+        # The response to the last request is older than this only after a restore of etcd.
+        self._newest_version_at_request = ""
+        # If False, the next step is a read.
+        self._record_may_be_current = False
         self._free_at = _NEVER
-        self._next_read = _NEVER
-        self._next_write = _NEVER
+        self._next_read_at = _NEVER
+        self._next_write_at = _NEVER
         # Whether the Lease was seen without us as its holder since the last write was sent.
         self._overtaken = False
 
@@ -140,15 +140,15 @@ class Electing:
             now: the monotonic clock.
             at: the wall clock, for the times in the Lease. They are for people only.
         """
-        self._newest_at_request = self._newest
-        if not self._known:
-            return Read() if now >= self._next_read else Wait(self._next_read)
-        when = max(self._free_at, self._next_write)
-        if now < when:
-            return Wait(when)
-        self._next_write = now + self.timing.retry_period
+        self._newest_version_at_request = self._newest_version
+        if not self._record_may_be_current:
+            return Read() if now >= self._next_read_at else Wait(self._next_read_at)
+        write_at = max(self._free_at, self._next_write_at)
+        if now < write_at:
+            return Wait(write_at)
+        self._next_write_at = now + self.timing.retry_period
         self._overtaken = False
-        return Write(self._claim(at), now)
+        return Write(self._claiming_record(at), now)
 
     def seen(self, record: Record | None, now: float) -> None:
         """Report the Lease as a read, a watch or the response to a write has returned it.
@@ -159,24 +159,24 @@ class Electing:
         """
         before = self.record
         if record is not None:
-            if older(record.version, self._newest):
+            if older(record.version, self._newest_version):
                 return
-            self._newest = record.version
-        self._known = True
+            self._newest_version = record.version
+        self._record_may_be_current = True
         if record is None:
             if before is not None:
-                self._vanished(before, now)
+                self._on_deleted(before, now)
         elif before is None or record.version != before.version:
-            self._changed(record, now)
+            self._on_changed(record, now)
 
     def answered(self, record: Record, now: float) -> None:
         """Report the Lease from the response to our own request.
 
         Unlike a watch event, it is accepted even if resource versions went back, as after a restore of etcd.
         """
-        went_back = older(record.version, self._newest_at_request)
+        went_back = older(record.version, self._newest_version_at_request)
         if went_back:
-            self._newest = ""
+            self._newest_version = ""
         self.seen(record, now)
         if went_back and record.holder != self.identity:
             # Even if the restored Lease is free, a later holder may still lead.
@@ -192,18 +192,18 @@ class Electing:
         self.answered(record, now)
         if overtaken:
             # Another candidate updated the Lease before our response arrived.
-            self._known = False
+            self._record_may_be_current = False
             return
         self.leads_until = write.sent + self.timing.renew_deadline
         self.led = True
 
     def doubted(self) -> None:
         """Report a write that had a conflict or an unknown outcome. The next step is then a read."""
-        self._known = False
+        self._record_may_be_current = False
 
     def unread(self, now: float) -> None:
         """Report a failed read: it is retried after `retry_period`."""
-        self._next_read = now + self.timing.retry_period
+        self._next_read_at = now + self.timing.retry_period
 
     def resign(self, now: float) -> Write | None:
         """Stop leading. Return the write that releases the Lease; None if this process does not hold it."""
@@ -212,21 +212,21 @@ class Electing:
             return None
         return Write(attrs.evolve(self.record, holder=""), now)
 
-    def _claim(self, at: datetime) -> Record:
+    def _claiming_record(self, at: datetime) -> Record:
         """Return the record that acquires or renews the Lease for this candidate."""
         before = self.record or Record()
-        mine = before.holder == self.identity
-        first = self.record is None
+        is_renewal = before.holder == self.identity
+        is_takeover = self.record is not None and not is_renewal
         return attrs.evolve(
             before,
             holder=self.identity,
             duration=math.ceil(self.timing.lease_duration),
-            transitions=before.transitions + (0 if mine or first else 1),
-            acquired=before.acquired if mine and before.acquired is not None else at,
+            transitions=before.transitions + 1 if is_takeover else before.transitions,
+            acquired=before.acquired if is_renewal and before.acquired is not None else at,
             renewed=at,
         )
 
-    def _changed(self, record: Record, now: float) -> None:
+    def _on_changed(self, record: Record, now: float) -> None:
         """Store a changed Lease. If it is not ours, stop leading, and compute when it may be taken over."""
         self.record = record
         if record.holder == self.identity:
@@ -236,12 +236,12 @@ class Electing:
         self._overtaken = True
         self._free_at = now + self._takeover_delay(record) if record.holder else _NEVER
 
-    def _vanished(self, before: Record, now: float) -> None:
+    def _on_deleted(self, before: Record, now: float) -> None:
         """Handle a deleted Lease. Its holder may not know that yet, so other candidates have to wait."""
         self.record = None
         # Wait also if the Lease was free when last seen: another candidate may have acquired it since.
-        held = before.holder != self.identity
-        self._free_at = now + self._takeover_delay(before) if held else _NEVER
+        was_not_ours = before.holder != self.identity
+        self._free_at = now + self._takeover_delay(before) if was_not_ours else _NEVER
 
     def _takeover_delay(self, record: Record) -> float:
         """Return the seconds for which another holder's Lease must stay unchanged before a take-over."""

@@ -69,15 +69,15 @@ class Elector:
         self._clock = clock
         self._namespace = namespace
         self._name = name
-        self._shown = f"{namespace}/{name}"
-        self._log = logging.LoggerAdapter(_LOG, {"lease": self._shown})
+        self._full_name = f"{namespace}/{name}"
+        self._log = logging.LoggerAdapter(_LOG, {"lease": self._full_name})
         self._electing = Electing(identity, timing)
-        self._standing = asyncio.Event()
-        self._won = asyncio.Event()
-        self._news = asyncio.Event()
-        self._leader = ""
-        self._fault = ""
-        self._led_until: datetime | None = None
+        self._wants_to_lead = asyncio.Event()
+        self._became_leader = asyncio.Event()
+        self._lease_changed = asyncio.Event()
+        self._last_holder = ""
+        self._last_error_text = ""
+        self._predecessor_renewed_at: datetime | None = None
         self._has_claimed = False
         self._reflector: Reflector[Object] = Reflector(
             gateway,
@@ -86,7 +86,7 @@ class Elector:
             read=whole,
             namespace=namespace,
             field_selector=f"metadata.name={name}",
-            on_change=self._changed,
+            on_change=self._on_watch_event,
         )
 
     def leads(self) -> bool:
@@ -99,19 +99,19 @@ class Elector:
         Raises:
             LeadershipLost: this process does not lead.
         """
-        left = self._electing.leads_until - self._clock.monotonic()
-        if left <= 0:
-            raise self._lost()
-        return left
+        seconds_left = self._electing.leads_until - self._clock.monotonic()
+        if seconds_left <= 0:
+            raise self._leadership_lost_error()
+        return seconds_left
 
     async def wait_to_lead(self) -> datetime | None:
         """Join the election, and wait until this process leads. `run` does nothing before this call.
 
         Return when the previous leader last renewed the Lease; None if the Lease is new.
         """
-        self._standing.set()
-        await self._won.wait()
-        return self._led_until
+        self._wants_to_lead.set()
+        await self._became_leader.wait()
+        return self._predecessor_renewed_at
 
     async def run(self) -> None:
         """Acquire the Lease, and renew it until cancelled.
@@ -122,21 +122,21 @@ class Elector:
             LeadershipLost: this process led, and no longer does.
             LeaseNamespaceMissing: the namespace does not exist.
         """
-        await self._standing.wait()
+        await self._wants_to_lead.wait()
         self._log.info("trying to acquire the Lease as %s", self._electing.identity)
-        following = asyncio.create_task(self._reflector.run(), name=f"follow Lease {self._shown}")
+        watch_task = asyncio.create_task(self._reflector.run(), name=f"follow Lease {self._full_name}")
         try:
             while True:
-                self._news.clear()
-                until = await self._step()
+                self._lease_changed.clear()
+                next_step_at = await self._step()
                 if self.leads():
-                    until = min(until, self._electing.leads_until)
+                    next_step_at = min(next_step_at, self._electing.leads_until)
                 elif self._electing.led:
-                    raise self._lost()
-                if until > self._clock.monotonic():
-                    await event_or_time(self._news, self._clock, until)
+                    raise self._leadership_lost_error()
+                if next_step_at > self._clock.monotonic():
+                    await event_or_time(self._lease_changed, self._clock, next_step_at)
         finally:
-            await cancel_and_wait(following)
+            await cancel_and_wait(watch_task)
 
     async def release(self) -> None:
         """Release the Lease, so that the next leader starts at once. `run` and all writes must have ended."""
@@ -144,7 +144,7 @@ class Elector:
             async with asyncio.timeout(_RELEASE_SECONDS):
                 while (write := self._electing.resign(self._clock.monotonic())) is not None:
                     try:
-                        await self._put(write)
+                        await self._create_or_update(write)
                     except Conflict:
                         # A cancelled renewal was applied after all: read the new version and try again.
                         await self._read()
@@ -155,20 +155,20 @@ class Elector:
                         self._log.info("leadership is released")
                         return
 
-    def _changed(self, _key: Key, old: Object | None, new: Object | None) -> None:
+    def _on_watch_event(self, _key: Key, old: Object | None, new: Object | None) -> None:
         """Pass a watch event of the Lease to the election, and wake `run`.
 
         If the resourceVersion went back, as after a restore of etcd, the next step reads the Lease again.
         """
-        self._seen(read_lease(new) if new is not None else None)
+        self._observe(read_lease(new) if new is not None else None)
         if old is not None and new is not None and older(version_of(new), version_of(old)):
             self._electing.doubted()
-        self._news.set()
+        self._lease_changed.set()
 
-    def _seen(self, record: Record | None) -> None:
+    def _observe(self, record: Record | None) -> None:
         """Pass the Lease as just seen to the election (None: it does not exist), and log a new leader."""
         self._electing.seen(record, self._clock.monotonic())
-        self._report()
+        self._announce_leader()
 
     async def _step(self) -> float:
         """Do the next step of the election. Return when the following one is due, on the monotonic clock."""
@@ -188,51 +188,57 @@ class Elector:
                 body = await self._gateway.get(LEASES, self._namespace, self._name)
         except (ApiError, TimeoutError) as error:
             if isinstance(error, NotFound) and not error.kind_not_served:
-                self._seen(None)
+                self._observe(None)
                 return
             self._electing.unread(self._clock.monotonic())
-            self._failed(error)
+            self._log_failure(error)
         else:
             self._electing.answered(read_lease(body), self._clock.monotonic())
-            self._report()
+            self._announce_leader()
 
     async def _write(self, write: Write) -> None:
         """Acquire or renew the Lease with one write, and pass the result to the election.
 
-        Remember the previous leader's last renewal, which `wait_to_lead` returns. After a conflict or an
-        unknown outcome, the next step is a read. Raise LeaseNamespaceMissing if the Lease cannot be created
-        because its namespace does not exist.
+        After a conflict or an unknown outcome, the next step is a read. Raise LeaseNamespaceMissing if the
+        Lease cannot be created because its namespace does not exist.
         """
-        before = self._electing.record
-        # A claim of ours may have arrived although its response was lost.
-        if before is not None and not (self._has_claimed and before.holder == self._electing.identity):
-            self._led_until = before.renewed
+        self._remember_predecessor()
         self._has_claimed = True
         try:
             async with asyncio.timeout(self._request_timeout()):
-                answer = await self._put(write)
+                answer = await self._create_or_update(write)
         except (Conflict, AlreadyExists):
             self._electing.doubted()
         except NotFound as error:
             if error.kind_not_served:
-                self._failed(error)
+                self._log_failure(error)
             elif not write.record.version:
                 raise LeaseNamespaceMissing(
-                    f"Lease {self._shown} cannot be created: {error.message}; create the namespace, "
+                    f"Lease {self._full_name} cannot be created: {error.message}; create the namespace, "
                     "or name another one with --lease-namespace"
                 ) from error
             self._electing.doubted()
         except (Unavailable, TimeoutError) as error:
             self._electing.doubted()
-            self._failed(error)
+            self._log_failure(error)
         except ApiError as error:
-            self._failed(error)
+            self._log_failure(error)
         else:
-            self._fault = ""
+            self._last_error_text = ""
             self._electing.written(write, read_lease(answer), self._clock.monotonic())
-            self._report()
+            self._announce_leader()
 
-    async def _put(self, write: Write) -> Object:
+    def _remember_predecessor(self) -> None:
+        """Keep the previous leader's last renewal, which `wait_to_lead` returns."""
+        record = self._electing.record
+        if record is None:
+            return
+        # A claim of ours may have arrived although its response was lost.
+        is_our_claim = self._has_claimed and record.holder == self._electing.identity
+        if not is_our_claim:
+            self._predecessor_renewed_at = record.renewed
+
+    async def _create_or_update(self, write: Write) -> Object:
         """Replace the Lease at the record's resourceVersion; create it if the record has none."""
         body = lease_body(write.record, self._namespace, self._name)
         if write.record.version:
@@ -244,31 +250,36 @@ class Elector:
 
         It is at most half of `renew_deadline`, so that a second try fits in after a dead connection.
         """
-        half = self._electing.timing.renew_deadline / 2
-        left = self._electing.leads_until - self._clock.monotonic()
-        return min(half, left) if left > 0 else half
+        half_deadline = self._electing.timing.renew_deadline / 2
+        seconds_left = self._electing.leads_until - self._clock.monotonic()
+        return min(half_deadline, seconds_left) if seconds_left > 0 else half_deadline
 
-    def _report(self) -> None:
+    def _announce_leader(self) -> None:
         """Log a change of leader, and wake `wait_to_lead` if this process leads."""
         if self.leads():
-            if not self._won.is_set():
+            if not self._became_leader.is_set():
                 self._log.info("leading")
-            self._won.set()
+            self._became_leader.set()
         holder = self._electing.record.holder if self._electing.record is not None else ""
-        if holder not in ("", self._leader, self._electing.identity):
+        if holder not in ("", self._last_holder, self._electing.identity):
             self._log.info("standby: %s is the leader", holder)
-        self._leader = holder
+        self._last_holder = holder
 
-    def _failed(self, error: ApiError | TimeoutError) -> None:
+    def _log_failure(self, error: ApiError | TimeoutError) -> None:
         """Log a failed request for the Lease, and keep its text to explain a later loss of leadership."""
-        said = str(error) or "the API server did not respond in time"
+        text = str(error) or "the API server did not respond in time"
         # A person has to fix missing permissions, so warn about them. A standby retries every few seconds, so
         # log a repeated error only at DEBUG.
-        level = logging.WARNING if isinstance(error, Forbidden | Unauthorized) else logging.INFO
-        self._log.log(level if said != self._fault else logging.DEBUG, "%s", said)
-        self._fault = said
+        if text == self._last_error_text:
+            level = logging.DEBUG
+        elif isinstance(error, Forbidden | Unauthorized):
+            level = logging.WARNING
+        else:
+            level = logging.INFO
+        self._log.log(level, "%s", text)
+        self._last_error_text = text
 
-    def _lost(self) -> LeadershipLost:
+    def _leadership_lost_error(self) -> LeadershipLost:
         """Return the error that says why this process does not lead."""
         record = self._electing.record
         deadline = self._electing.timing.renew_deadline
@@ -280,5 +291,5 @@ class Elector:
             why = "it was released"
         else:
             why = f"it could not be renewed within {deadline:g} s"
-            why += f": {self._fault}" if self._fault else ""
-        return LeadershipLost(f"leadership is lost (Lease {self._shown}): {why}")
+            why += f": {self._last_error_text}" if self._last_error_text else ""
+        return LeadershipLost(f"leadership is lost (Lease {self._full_name}): {why}")

@@ -42,11 +42,11 @@ class OtherInstallations:
         self._clock = clock
         self._namespace = namespace
         self._name = name
-        self._period = timing.renew_deadline / 2
+        self._poll_seconds = timing.renew_deadline / 2
         # Longer than a standby of the other installation needs to take over. Random, so that the two differ.
         self._stale_after = timing.lease_duration * (2 + Random().random())  # noqa: S311 - jitter, not a secret
-        self._seen: dict[str, tuple[str, float]] = {}
-        self._told = ""
+        self._version_seen_since: dict[str, tuple[str, float]] = {}
+        self._last_warned_about = ""
 
     async def stand_by(self) -> None:
         """Wait until no other installation of 5-Spot leads, and warn about one that does.
@@ -55,16 +55,16 @@ class OtherInstallations:
         """
         while True:
             try:
-                leader = await self._leader()
+                leader = await self._describe_other_leader()
             except ApiError as error:
                 _LOG.info("%s", error)
             else:
                 if not leader:
                     return
-                if leader != self._told:
+                if leader != self._last_warned_about:
                     _LOG.warning("standby: %s. %s", leader, _REMEDY)
-                self._told = leader
-            await self._clock.sleep_until(self._clock.monotonic() + self._period)
+                self._last_warned_about = leader
+            await self._clock.sleep_until(self._clock.monotonic() + self._poll_seconds)
 
     async def refuse_second(self) -> None:
         """Check again after this process has acquired its Lease.
@@ -74,10 +74,10 @@ class OtherInstallations:
         Raises:
             LeadershipLost: another installation leads.
         """
-        if leader := await self._leader():
+        if leader := await self._describe_other_leader():
             raise LeadershipLost(f"{leader}. {_REMEDY}")
 
-    async def _leader(self) -> str:
+    async def _describe_other_leader(self) -> str:
         """Return a sentence that names another installation's leader; empty if there is none.
 
         A Lease that has not changed for `_stale_after` seconds has no leader.
@@ -88,16 +88,16 @@ class OtherInstallations:
             _LOG.warning("could not check whether 5-Spot is installed twice: %s", error)
             return ""
         now = self._clock.monotonic()
-        found = ""
+        description = ""
         for item in listed.each():
             namespace = str(item["metadata"].get("namespace"))
             record = read_lease(item)
             if namespace == self._namespace or not record.holder:
                 continue
-            version, since = self._seen.get(namespace, ("", now))
-            if version != record.version:
-                since = now
-            self._seen[namespace] = (record.version, since)
-            if now - since < self._stale_after:
-                found = f"{record.holder} is the leader, by Lease {namespace}/{self._name}"
-        return found
+            last_version, unchanged_since = self._version_seen_since.get(namespace, ("", now))
+            if last_version != record.version:
+                unchanged_since = now
+            self._version_seen_since[namespace] = (record.version, unchanged_since)
+            if now - unchanged_since < self._stale_after:
+                description = f"{record.holder} is the leader, by Lease {namespace}/{self._name}"
+        return description

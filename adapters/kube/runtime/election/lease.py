@@ -37,14 +37,14 @@ class Record:
 
 def read_lease(body: Object) -> Record:
     """Return the record of a Lease. A missing or invalid value counts as empty."""
-    given = body.get("spec")
-    spec: dict[str, Any] = given if isinstance(given, dict) else {}
+    raw_spec = body.get("spec")
+    spec: dict[str, Any] = raw_spec if isinstance(raw_spec, dict) else {}
     holder = spec.get("holderIdentity")
     return Record(
         holder=holder if isinstance(holder, str) else "",
         version=version_of(body),
-        duration=_whole(spec.get("leaseDurationSeconds")),
-        transitions=_whole(spec.get("leaseTransitions")),
+        duration=_positive_int_or_zero(spec.get("leaseDurationSeconds")),
+        transitions=_positive_int_or_zero(spec.get("leaseTransitions")),
         acquired=instant_or_none(spec.get("acquireTime")),
         renewed=instant_or_none(spec.get("renewTime")),
         body=body,
@@ -56,14 +56,14 @@ def lease_body(record: Record, namespace: str, name: str) -> Object:
     metadata = {**record.body.get("metadata", {}), "namespace": namespace, "name": name}
     if record.version:
         metadata["resourceVersion"] = record.version
-    said: dict[str, Any] = {
+    election_fields: dict[str, Any] = {
         "holderIdentity": record.holder or None,
         "leaseDurationSeconds": record.duration or None,
         "acquireTime": micro_time(record.acquired) if record.acquired is not None else None,
         "renewTime": micro_time(record.renewed) if record.renewed is not None else None,
         "leaseTransitions": record.transitions,
     }
-    spec = {**(record.body.get("spec") or {}), **said}
+    spec = {**(record.body.get("spec") or {}), **election_fields}
     return {**record.body, "metadata": metadata, "spec": {k: v for k, v in spec.items() if v is not None}}
 
 
@@ -72,6 +72,5 @@ def micro_time(at: datetime) -> str:
     return f"{require_aware(at):%Y-%m-%dT%H:%M:%S.%f}Z"
 
 
-def _whole(value: object) -> int:
-    """Return the value if it is a positive integer, else 0: an invalid Lease field counts as unset."""
+def _positive_int_or_zero(value: object) -> int:
     return value if isinstance(value, int) and not isinstance(value, bool) and value > 0 else 0
