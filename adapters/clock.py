@@ -55,16 +55,17 @@ class ClockRollback:
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
-        self._latest: datetime | None = None
-        """The latest start of monotonic time. It changes only when the wall clock is set."""
+        self._latest_origin: datetime | None = None
+        """The latest instant at which monotonic time was 0. It moves only when the wall clock is set."""
 
     def now(self) -> datetime:
         """Return the current instant, and remember the wall clock's offset from monotonic time.
 
         `happened` compares with the largest such offset, to notice that the wall clock was set back.
         """
-        now, start = self._read()
-        self._latest = start if self._latest is None else max(self._latest, start)
+        now, origin = self._now_and_origin()
+        if self._latest_origin is None or origin > self._latest_origin:
+            self._latest_origin = origin
         return now
 
     async def happened(self) -> None:
@@ -73,11 +74,15 @@ class ClockRollback:
         The caller then computes again what it has derived from earlier readings. A difference below STEERING
         is ignored.
         """
-        while self._latest is None or self._latest - (start := self._read()[1]) < STEERING:
+        while True:
+            if self._latest_origin is not None:
+                _, origin = self._now_and_origin()
+                if self._latest_origin - origin >= STEERING:
+                    self._latest_origin = origin
+                    return
             await self._clock.sleep_until(self._clock.monotonic() + SLICE)
-        self._latest = start
 
-    def _read(self) -> tuple[datetime, datetime]:
+    def _now_and_origin(self) -> tuple[datetime, datetime]:
         """Return the current instant, and the one at which monotonic time was 0."""
         now = self._clock.now()
         return now, now - timedelta(seconds=self._clock.monotonic())
@@ -85,14 +90,14 @@ class ClockRollback:
 
 async def event_or_time(event: asyncio.Event, clock: Clock, *moments: datetime | float) -> None:
     """Return when `event` is set, or the clock reaches one of these instants or `monotonic()` readings."""
-    waiting = [
+    waits = [
         asyncio.ensure_future(event.wait()),
         *(asyncio.ensure_future(clock.sleep_until(when)) for when in moments),
     ]
     try:
-        await asyncio.wait(waiting, return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
     finally:
-        await cancel_and_wait(*waiting)
+        await cancel_and_wait(*waits)
 
 
 async def cancel_and_wait(*tasks: "asyncio.Future[Any]") -> None:

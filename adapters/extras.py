@@ -7,7 +7,7 @@ from typing import Final
 
 _MODULES: Final = {"agent": "psutil", "exchanges": "exchange_calendars", "ical": "recurring_ical_events"}
 """Each extra, and a module that shows that it is installed."""
-_TOOLS: Final = {
+_INSTALL_COMMANDS: Final = {
     "pipx_metadata.json": "pipx install --force",
     "uv-receipt.toml": "uv tool install --reinstall",
 }
@@ -19,6 +19,7 @@ def how_to_install(extra: str) -> str:
 
     The command also names the installed extras, because uv removes the extras that are not named.
     """
-    tool = next((tool for file, tool in _TOOLS.items() if Path(sys.prefix, file).exists()), "pip install")
+    commands = (command for marker, command in _INSTALL_COMMANDS.items() if Path(sys.prefix, marker).exists())
+    install = next(commands, "pip install")
     extras = ",".join(name for name, module in _MODULES.items() if name == extra or find_spec(module))
-    return f"in the folder of 5-Spot's sources, run: {tool} '.[{extras}]'"
+    return f"in the folder of 5-Spot's sources, run: {install} '.[{extras}]'"

@@ -24,7 +24,9 @@ _NAMES: Final = frozenset(
     }
 )
 """Refused without a lookup: a proxy may resolve them where this process cannot."""
-_CARRYING: Final = tuple(ipaddress.IPv6Network(text) for text in ("64:ff9b::/96", "::ffff:0:0:0/96", "::/96"))
+_IPV4_EMBEDDING_NETWORKS: Final = tuple(
+    ipaddress.IPv6Network(text) for text in ("64:ff9b::/96", "::ffff:0:0:0/96", "::/96")
+)
 """The last 32 bits are an IPv4 address, to which a router may translate: RFC 6052, 7915, 4291."""
 _TRANSLATED: Final = ipaddress.IPv6Network("64:ff9b:1::/48")
 """These contain an IPv4 address, where the network's operator chooses (RFC 8215, 6052 section 2.2).
@@ -47,11 +49,13 @@ def is_local(host: str) -> bool:
     host = host.rstrip(".").lower()
     if host in _NAMES or host.endswith(".localhost"):
         return True
-    address = _address(host)
-    return address is not None and any(_is_local(meant) for meant in _meant(address))
+    address = _parse_address(host)
+    if address is None:
+        return False
+    return any(map(_is_local_address, _with_embedded_ipv4(address)))
 
 
-def _address(host: str) -> _Address | None:
+def _parse_address(host: str) -> _Address | None:
     """Parse a host as an IP address, in any notation that a resolver accepts; None for a host name."""
     try:
         # A link-local address may name its interface: fe80::1%eth0.
@@ -65,7 +69,7 @@ def _address(host: str) -> _Address | None:
         return None
 
 
-def _meant(address: _Address) -> Iterator[_Address]:
+def _with_embedded_ipv4(address: _Address) -> Iterator[_Address]:
     """Return the address, and the IPv4 addresses that it contains.
 
     A router may translate such an IPv6 address, so the IPv4 address must pass the same check.
@@ -74,11 +78,11 @@ def _meant(address: _Address) -> Iterator[_Address]:
     if not isinstance(address, ipaddress.IPv6Address):
         return
     yield from filter(None, (address.ipv4_mapped, address.sixtofour, *(address.teredo or ())))
-    if any(address in network for network in _CARRYING):
+    if any(address in network for network in _IPV4_EMBEDDING_NETWORKS):
         yield ipaddress.IPv4Address(int(address) & 0xFFFFFFFF)
 
 
-def _is_local(address: _Address) -> bool:
+def _is_local_address(address: _Address) -> bool:
     """Whether an address is this machine's, link-local or a metadata service's, or may translate to one."""
     return (
         address.is_loopback

@@ -3,7 +3,7 @@
 import json
 import ssl
 from pathlib import Path
-from typing import Final, Self
+from typing import Any, Final, Self
 
 import aiohttp
 
@@ -71,26 +71,33 @@ class Prometheus:
         With `hold_if_empty`, an empty result is such an error instead of false, so the schedule keeps its
         last answer.
         """
+        status, body = await self._post(query)
+        return truth_of(self._decode(status, body), hold_if_empty=hold_if_empty)
+
+    async def _post(self, query: str) -> tuple[int, bytes]:
+        """Send a query, and return the HTTP code and the body. Raise QueryError without a response."""
         try:
             # POST, since a query may be longer than proxies accept in a URL.
             async with self._session.post(
                 f"{self._url}/api/v1/query",
                 data={"query": query},
                 headers=self._authorization(),
-                ssl=self._trusted(),
+                ssl=self._tls_settings(),
                 allow_redirects=False,
             ) as response:
-                status = response.status
-                body = await _body(response)
+                return response.status, await _read_body(response)
         except aiohttp.ClientConnectorCertificateError as error:
             message = f"the certificate of {self._url} is not trusted; check --prometheus-ca-file"
-            raise _failed(message, str(error.certificate_error)) from error
+            raise _query_failed(message, str(error.certificate_error)) from error
         except TimeoutError as error:
-            raise _failed(f"no answer from {self._url} within {_TIMEOUT:g} s") from error
+            raise _query_failed(f"no answer from {self._url} within {_TIMEOUT:g} s") from error
         except aiohttp.ClientError as error:
-            raise _failed(f"no answer from {self._url}", str(error)) from error
+            raise _query_failed(f"no answer from {self._url}", str(error)) from error
+
+    def _decode(self, status: int, body: bytes) -> dict[str, Any]:
+        """Return the JSON of a response. Raise QueryError if access is denied, or it is not Prometheus'."""
         if status in (401, 403):
-            raise _failed(
+            raise _query_failed(
                 f"{self._url} answered HTTP {status}; check --prometheus-token-file, "
                 "and for Mimir --prometheus-tenant"
             )
@@ -100,8 +107,8 @@ class Prometheus:
             answer = None
         if not isinstance(answer, dict) or answer.get("status") not in ("success", "error"):
             message = f"{self._url} answered HTTP {status}, but not as Prometheus does; is it the base URL?"
-            raise _failed(message)
-        return truth_of(answer, hold_if_empty=hold_if_empty)
+            raise _query_failed(message)
+        return answer
 
     def _authorization(self) -> dict[str, str]:
         """Return the header with the token. The file is read each time, since tokens are rotated."""
@@ -110,14 +117,18 @@ class Prometheus:
         try:
             token = self._token_file.read_text(errors="replace").strip()
         except OSError as error:
-            raise _failed(f"--prometheus-token-file {self._token_file} cannot be read", str(error)) from error
+            raise _query_failed(
+                f"--prometheus-token-file {self._token_file} cannot be read", str(error)
+            ) from error
         if not token:
-            raise _failed(f"--prometheus-token-file {self._token_file} is empty; write the token into it")
+            raise _query_failed(
+                f"--prometheus-token-file {self._token_file} is empty; write the token into it"
+            )
         if not is_one_word(token):
-            raise _failed(f"--prometheus-token-file {self._token_file} contains more than a token")
+            raise _query_failed(f"--prometheus-token-file {self._token_file} contains more than a token")
         return {"Authorization": f"Bearer {token}"}
 
-    def _trusted(self) -> ssl.SSLContext | bool:
+    def _tls_settings(self) -> ssl.SSLContext | bool:
         """Return the TLS settings. They are made anew when the file has changed."""
         if self._ca_file is not None:
             try:
@@ -127,11 +138,11 @@ class Prometheus:
                     self._ca = ca
             except OSError as error:  # also ssl.SSLError
                 message = f"--prometheus-ca-file {self._ca_file} is not a readable PEM file"
-                raise _failed(message, str(error)) from error
+                raise _query_failed(message, str(error)) from error
         return self._tls
 
 
-async def _body(response: aiohttp.ClientResponse) -> bytes:
+async def _read_body(response: aiohttp.ClientResponse) -> bytes:
     """Read a response's body. Raise QueryError if it is too large, before it fills the memory."""
     body = bytearray()
     async for piece in response.content.iter_any():
@@ -142,5 +153,5 @@ async def _body(response: aiohttp.ClientResponse) -> bytes:
     return bytes(body)
 
 
-def _failed(message: str, detail: str = "") -> QueryError:
+def _query_failed(message: str, detail: str = "") -> QueryError:
     return QueryError(reasons.QUERY_FAILED, message, detail)

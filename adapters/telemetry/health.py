@@ -21,13 +21,13 @@ def answer(checks: Sequence[Check], *, verbose: bool) -> tuple[int, str]:
 
     Failed checks are always listed. `verbose` lists those that passed, too.
     """
-    wrong = [check for check in checks if check.problem]
-    shown = checks if verbose else wrong
+    failed = [check for check in checks if check.problem]
+    shown = checks if verbose else failed
     lines = [
         f"[-]{check.name} failed: {check.problem}" if check.problem else f"[+]{check.name} ok"
         for check in shown
     ]
     if not lines:
         return OK, "ok"
-    lines.append("readyz check failed" if wrong else "readyz check passed")
-    return UNAVAILABLE if wrong else OK, "\n".join(lines) + "\n"
+    lines.append("readyz check failed" if failed else "readyz check passed")
+    return UNAVAILABLE if failed else OK, "\n".join(lines) + "\n"

@@ -38,27 +38,29 @@ def configure(level: str, form: Format, stream: TextIO | None = None) -> None:
         form: `auto` is text on a terminal, else JSON.
         stream: the destination.
     """
-    to = stream or sys.stderr
-    terminal = to.isatty()
+    destination = stream or sys.stderr
+    is_terminal = destination.isatty()
     shared: list[structlog.typing.Processor] = [
         structlog.stdlib.add_log_level,
         structlog.stdlib.ExtraAdder(),
         structlog.processors.TimeStamper(fmt="iso", utc=True),
     ]
-    if form == "text" or (form == "auto" and terminal):
+    if form == "text" or (form == "auto" and is_terminal):
         rendering: list[structlog.typing.Processor] = [
             structlog.processors.format_exc_info,
-            _careful,
-            structlog.dev.ConsoleRenderer(colors=terminal, exception_formatter=structlog.dev.plain_traceback),
+            _sanitize_fields,
+            structlog.dev.ConsoleRenderer(
+                colors=is_terminal, exception_formatter=structlog.dev.plain_traceback
+            ),
         ]
     else:
         rendering = [
             structlog.processors.format_exc_info,
-            _careful,
+            _sanitize_fields,
             structlog.processors.EventRenamer("message"),
             structlog.processors.JSONRenderer(ensure_ascii=False, default=str),
         ]
-    handler = logging.StreamHandler(to)
+    handler = logging.StreamHandler(destination)
     handler.setFormatter(
         structlog.stdlib.ProcessorFormatter(
             foreign_pre_chain=shared,
@@ -79,6 +81,6 @@ def careful(text: str) -> str:
     return clean if len(clean) <= LONGEST else f"{clean[:LONGEST]}... ({len(clean)} characters)"
 
 
-def _careful(_logger: Any, _method: str, event: MutableMapping[str, Any]) -> MutableMapping[str, Any]:
+def _sanitize_fields(_logger: Any, _method: str, event: MutableMapping[str, Any]) -> MutableMapping[str, Any]:
     """Remove secrets from each text field of a log record, escape and shorten it; a structlog processor."""
     return {name: careful(value) if isinstance(value, str) else value for name, value in event.items()}

@@ -33,7 +33,7 @@ CONNECTED = "connected"
 ANSWERED = "answered"
 
 # From 1 ms, for a reconcile without requests, to 1 minute, for a server that hardly responds.
-_SECONDS = (0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60)
+_BUCKET_SECONDS = (0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60)
 
 
 @attrs.frozen
@@ -61,7 +61,7 @@ class State:
     read: Callable[[], Iterable[Sample]]
 
 
-class _States(Collector):
+class _GaugeCollector(Collector):
     def __init__(self, states: Iterable[State]) -> None:
         self._states = tuple(states)
 
@@ -96,14 +96,16 @@ class Metrics:
         self._restarts = self.counter(
             "watch_restarts", "Watch streams that ended: end, error, gone.", "kind", "reason"
         )
-        self._waited = self._histogram("queue_latency_seconds", "How long keys waited for a worker.", "queue")
-        self._passes = self.counter(
+        self._queue_latency = self._histogram(
+            "queue_latency_seconds", "How long keys waited for a worker.", "queue"
+        )
+        self._reconciles = self.counter(
             "reconciliations",
             "Reconciles: ok, error, or outdated (repeated with newer data).",
             "phase",
             "result",
         )
-        self._seconds = self._histogram(
+        self._reconcile_seconds = self._histogram(
             "reconciliation_duration_seconds", "Duration of a reconcile.", "phase"
         )
         self._errors = self.counter("errors", "Errors in reconciles.", "error_type")
@@ -112,17 +114,17 @@ class Metrics:
         self._evictions = self.counter(
             "pod_evictions", "Requests to evict a pod: evicted, blocked, failed.", "result"
         )
-        self._ended = self.counter("pods_ended", "Pods that 5-Spot has evicted or deleted.", "cause")
-        self._cleanups = self.counter("finalizer_cleanup_timeouts", "Removals that became overdue.")
+        self._pods_ended = self.counter("pods_ended", "Pods that 5-Spot has evicted or deleted.", "cause")
+        self._cleanup_timeouts = self.counter("finalizer_cleanup_timeouts", "Removals that became overdue.")
         self._all_reclaims = self.counter("reclaims", "Reclaims of all machines.", "namespace", "rapid")
         self._reclaims = self.counter("emergency_reclaims", "Reclaims that began.", "namespace", "name")
-        self._rapid = self.counter(
+        self._rapid_reclaims = self.counter(
             "rapid_re_reclaims",
             "Reclaims that were the machine's third within 10 minutes.",
             "namespace",
             "name",
         )
-        self._reclaimed = self._histogram(
+        self._reclaim_latency = self._histogram(
             "reclaim_latency_seconds",
             "From a reclaim request to the deletion of the Machine.",
         )
@@ -157,7 +159,7 @@ class Metrics:
             "namespace",
             "kind",
         )
-        self._children = self.counter(
+        self._child_connections = self.counter(
             "child_kubeconfig_resolutions",
             "Uses of a new kubeconfig of a child cluster: connected, failed.",
             "result",
@@ -172,21 +174,21 @@ class Metrics:
             "events_dropped",
             "Events that were dropped: the queue was full, or they still waited 2 seconds after SIGTERM.",
         )
-        self._parts: dict[str, dict[str, State]] = {}
+        self._shared_gauges: dict[str, dict[str, State]] = {}
         self._queues: dict[str, Callable[[], int]] = {}
         self.watch_state(
-            State("queue_depth", "Number of keys that wait for a worker.", ("queue",), self._depths),
+            State("queue_depth", "Number of keys that wait for a worker.", ("queue",), self._queue_depths),
         )
         self._expected: set[tuple[str, str]] = set()
         start_at_zero(self._requests, label_values.VERBS, label_values.CODES)
-        start_at_zero(self._passes, label_values.PHASES, (OK, ERROR, OUTDATED))
-        start_at_zero(self._seconds, label_values.PHASES)
+        start_at_zero(self._reconciles, label_values.PHASES, (OK, ERROR, OUTDATED))
+        start_at_zero(self._reconcile_seconds, label_values.PHASES)
         start_at_zero(self._errors, label_values.ERROR_TYPES)
         start_at_zero(self._drains, (DRAINED, TIMED_OUT))
         start_at_zero(self._emergency_drains, (DRAINED, TIMED_OUT))
         start_at_zero(self._evictions, (EVICTED, BLOCKED, FAILED))
-        start_at_zero(self._ended, (cause.value for cause in PodEndCause))
-        start_at_zero(self._children, (CONNECTED, FAILED))
+        start_at_zero(self._pods_ended, (cause.value for cause in PodEndCause))
+        start_at_zero(self._child_connections, (CONNECTED, FAILED))
         start_at_zero(self._child_errors, label_values.KUBECONFIG_ERRORS)
         start_at_zero(self._queries, (ANSWERED, FAILED))
 
@@ -195,9 +197,9 @@ class Metrics:
 
         Otherwise Prometheus' `increase()` would miss their first event.
         """
-        namespace, kind = scope = _scope(machine)
-        if scope not in self._expected:
-            self._expected.add(scope)
+        namespace, kind = _namespace_and_schedule_kind(machine)
+        if (namespace, kind) not in self._expected:
+            self._expected.add((namespace, kind))
             start_at_zero(self._all_reclaims, [namespace], ("true", "false"))
             start_at_zero(self._resolutions, [namespace], [kind], (RESOLVED, UNRESOLVED))
             start_at_zero(self._unresolved, [namespace], [kind], label_values.SCHEDULE_ERRORS)
@@ -210,12 +212,12 @@ class Metrics:
 
     def watch_state(self, *states: State) -> None:
         """Add gauges that are read at each scrape."""
-        self.registry.register(_States(states))
+        self.registry.register(_GaugeCollector(states))
 
     def watch_queue(self, queue: str, depth: Callable[[], int]) -> None:
         """Add a work queue to the metrics of depth and latency. Each scrape calls `depth` for its length."""
         self._queues[queue] = depth
-        start_at_zero(self._waited, [queue])
+        start_at_zero(self._queue_latency, [queue])
 
     def watch_calendars(self, kind: str, ends: Callable[[], Iterable[Sample]]) -> None:
         """Show when the calendars of a provider kind end. All kinds share one gauge."""
@@ -230,11 +232,16 @@ class Metrics:
         A name can be registered only once. So the first part registers the gauge, which then reads the
         `state` of every part at each scrape.
         """
-        parts = self._parts.setdefault(state.name, {})
+        parts = self._shared_gauges.setdefault(state.name, {})
+
+        def read_all_parts() -> list[Sample]:
+            samples: list[Sample] = []
+            for part_state in parts.values():
+                samples += part_state.read()
+            return samples
+
         if not parts:
-            self.watch_state(
-                attrs.evolve(state, read=lambda: [it for one in parts.values() for it in one.read()])
-            )
+            self.watch_state(attrs.evolve(state, read=read_all_parts))
         parts[part] = state
 
     def info(self, name: str, text: str, labels: Mapping[str, str]) -> None:
@@ -251,12 +258,12 @@ class Metrics:
 
     def waited(self, queue: str, seconds: float) -> None:
         """Record how long a key waited for a worker."""
-        self._waited.labels(queue).observe(seconds)
+        self._queue_latency.labels(queue).observe(seconds)
 
     def reconciled(self, phase: str | None, result: str, seconds: float) -> None:
         """Count a reconcile, and record its duration."""
-        self._passes.labels(phase or "", result).inc()
-        self._seconds.labels(phase or "").observe(seconds)
+        self._reconciles.labels(phase or "", result).inc()
+        self._reconcile_seconds.labels(phase or "").observe(seconds)
 
     def failed(self, error_type: str) -> None:
         """Count an error in a reconcile."""
@@ -266,7 +273,7 @@ class Metrics:
         """Count a read of a provider's answer."""
         if answer is None:
             return
-        namespace, kind = _scope(machine)
+        namespace, kind = _namespace_and_schedule_kind(machine)
         reason = None if answer.resolved else answer.reason
         self._resolutions.labels(namespace, kind, RESOLVED if reason is None else UNRESOLVED).inc()
         if reason is not None:
@@ -277,7 +284,7 @@ class Metrics:
 
         `tally` has the events since the last status, such as the end of a drain or a new reclaim.
         """
-        namespace, provider_kind = _scope(machine)
+        namespace, provider_kind = _namespace_and_schedule_kind(machine)
         name = machine.metadata.name
         if tally.killed:
             self._kills.inc()
@@ -290,15 +297,15 @@ class Metrics:
         if tally.reclaim:
             self._reclaims.labels(namespace, name).inc()
             self._all_reclaims.labels(namespace, "true" if tally.rapid_reclaim else "false").inc()
-            start_at_zero(self._rapid, [namespace], [name])
+            start_at_zero(self._rapid_reclaims, [namespace], [name])
         if tally.rapid_reclaim:
-            self._rapid.labels(namespace, name).inc()
+            self._rapid_reclaims.labels(namespace, name).inc()
         if tally.cleanup_timed_out:
-            self._cleanups.inc()
+            self._cleanup_timeouts.inc()
 
     def reclaimed(self, times: ReclaimTimes) -> None:
         """Measure a reclaim whose CAPI Machine was deleted."""
-        self._reclaimed.observe(times.latency.total_seconds())
+        self._reclaim_latency.observe(times.latency.total_seconds())
         self._emergency_drains.labels(times.outcome).observe(times.drain.total_seconds())
 
     def evicted(self, result: str) -> None:
@@ -307,11 +314,11 @@ class Metrics:
 
     def pod_ended(self, cause: PodEndCause) -> None:
         """Count a pod that was evicted or deleted."""
-        self._ended.labels(cause.value).inc()
+        self._pods_ended.labels(cause.value).inc()
 
     def child_resolved(self, reason: str | None) -> None:
         """Count a use of a child cluster's new kubeconfig. `reason` says why it failed, if it did."""
-        self._children.labels(CONNECTED if reason is None else FAILED).inc()
+        self._child_connections.labels(CONNECTED if reason is None else FAILED).inc()
         if reason is not None:
             self._child_errors.labels(reason).inc()
 
@@ -327,15 +334,14 @@ class Metrics:
         """Return a new counter. `_total` is appended to its name."""
         return Counter(f"{PREFIX}_{name}", text, labels, registry=self.registry)
 
-    def _depths(self) -> Iterable[Sample]:
+    def _queue_depths(self) -> Iterable[Sample]:
         """Return the current length of each work queue, as the samples of the gauge `queue_depth`."""
         return [Sample((queue,), depth()) for queue, depth in self._queues.items()]
 
     def _histogram(self, name: str, text: str, *labels: str) -> Histogram:
-        return Histogram(f"{PREFIX}_{name}", text, labels, registry=self.registry, buckets=_SECONDS)
+        return Histogram(f"{PREFIX}_{name}", text, labels, registry=self.registry, buckets=_BUCKET_SECONDS)
 
 
-def _scope(machine: MachineView) -> tuple[str, str]:
-    """Return the namespace of a machine, and the kind of its schedule."""
+def _namespace_and_schedule_kind(machine: MachineView) -> tuple[str, str]:
     schedule = machine.intent.schedule
     return machine.metadata.namespace, schedule.kind if schedule else ""

@@ -63,16 +63,16 @@ async def serving(
         "/ready": readyz,
     }
     async with AsyncExitStack() as stack:
-        if metrics_port is not None and metrics_port == health_port != 0:
+        if metrics_port and metrics_port == health_port:
             port = await _listen(stack, address, metrics_port, {"/metrics": metrics, **health})
             yield port, port
             return
-        first = second = None
+        bound_metrics_port = bound_health_port = None
         if metrics_port is not None:
-            first = await _listen(stack, address, metrics_port, {"/metrics": metrics})
+            bound_metrics_port = await _listen(stack, address, metrics_port, {"/metrics": metrics})
         if health_port is not None:
-            second = await _listen(stack, address, health_port, health)
-        yield first, second
+            bound_health_port = await _listen(stack, address, health_port, health)
+        yield bound_metrics_port, bound_health_port
 
 
 async def _listen(stack: AsyncExitStack, address: str, port: int, paths: Mapping[str, Handler]) -> int:
@@ -91,5 +91,5 @@ async def _listen(stack: AsyncExitStack, address: str, port: int, paths: Mapping
             f"cannot listen on {address} port {port}: {error.strerror}; choose another port, or 0 for none"
         )
         raise PortInUse(message) from error
-    found: int = runner.addresses[0][1]
-    return found
+    bound_port: int = runner.addresses[0][1]
+    return bound_port
