@@ -39,24 +39,28 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     capi = Absent(live=True) if Role.MACHINE in foreign else obs.capi_machine
     bootstrap = Absent(live=True) if Role.BOOTSTRAP in foreign else obs.bootstrap
     infrastructure = Absent(live=True) if Role.INFRASTRUCTURE in foreign else obs.infrastructure
-    seen = value_of(capi)
+    capi_view = value_of(capi)
     cluster = value_of(obs.cluster)
-    paused_by = _paused_by(machine, seen, cluster)
+    paused_by = _paused_by(machine, capi_view, cluster)
     node = our_node(obs, meta, capi)
-    joined = joined_node(obs, meta, node, seen, paused=paused_by is not None)
+    joined = joined_node(obs, meta, node, capi_view, paused=paused_by is not None)
     request = reclaims.request_on(value_of(joined))
-    awaited = request if request is not None and reclaims.is_awaited(machine) else None
-    stale = awaited if awaited is not None and reclaims.is_stale(awaited, machine, seen) else None
-    begun = _begun(status, seen, value_of(bootstrap), value_of(infrastructure))
+    requested = None
+    stale = None
+    if request is not None and reclaims.is_awaited(machine):
+        if reclaims.is_stale(request, machine, capi_view):
+            stale = request
+        else:
+            requested = request
+    begun = _has_unrecorded_objects(status, capi_view, value_of(bootstrap), value_of(infrastructure))
     # A Machine that could not be read may exist, and must not be removed.
-    exists = isinstance(capi, Unknown) or (seen is not None and not seen.metadata.deleting)
-    requested = awaited if stale is None else None
-    verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=exists)
+    may_exist = isinstance(capi, Unknown) or (capi_view is not None and not capi_view.metadata.deleting)
+    verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=may_exist)
     target = targets.target_of(facts)
-    bootstrap = _without_unserved(bootstrap, status.bootstrap_ref, capi, up=target.up)
-    infrastructure = _without_unserved(infrastructure, status.infrastructure_ref, capi, up=target.up)
-    capi = _without_unserved(capi, status.machine_ref, None, up=target.up)
-    check = current_check(obs, seen)
+    bootstrap = _absent_if_unserved(bootstrap, status.bootstrap_ref, capi, up=target.up)
+    infrastructure = _absent_if_unserved(infrastructure, status.infrastructure_ref, capi, up=target.up)
+    capi = _absent_if_unserved(capi, status.machine_ref, None, up=target.up)
+    check = current_check(obs, capi_view)
     return CapiContext(
         obs=obs,
         now=now,
@@ -83,7 +87,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     )
 
 
-def _without_unserved(
+def _absent_if_unserved(
     known: "Known[T]", recorded: ObjectReference | None, capi: Known[CapiMachineView] | None, *, up: bool
 ) -> "Known[T]":
     """Return `known`, but turn Unknown into Absent if its kind is not served and no such object can exist.
@@ -114,7 +118,7 @@ def _paused_by(machine: MachineView, capi: CapiMachineView | None, cluster: Clus
     return None
 
 
-def _begun(
+def _has_unrecorded_objects(
     status: ScheduledMachineStatus, capi: CapiMachineView | None, *dependents: DependentView | None
 ) -> bool:
     """Whether objects of the machine were created that status does not record yet, and no removal began.

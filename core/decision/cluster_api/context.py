@@ -70,14 +70,15 @@ class CapiContext(ReconcileContext):
         return capi.value if isinstance(capi, Present) and not capi.value.metadata.deleting else None
 
     @property
-    def name_is_free(self) -> bool:
-        """Whether a live read in this reconcile has shown that no CAPI Machine has this name.
+    def machine_is_proven_gone(self) -> bool:
+        """Whether a live read in this reconcile has found no CAPI Machine of this name: ours or a user's.
 
-        A deletion that the watch reported proves only that our Machine is gone. The cache never has a user's
-        Machine of the same name, and its Node names the machine just as ours did.
+        The cache cannot prove that, because it holds only our Machines. A user's Machine of the same name has
+        a Node that looks like our orphaned one, and that we must not touch.
         """
-        confirmed = self.obs.machine_confirmed or self.obs.last_node_confirmed
-        return confirmed and gone(self.capi) and Role.MACHINE not in self.foreign
+        was_read_live = self.obs.machine_confirmed or self.obs.last_node_confirmed
+        belongs_to_user = Role.MACHINE in self.foreign
+        return was_read_live and gone(self.capi) and not belongs_to_user
 
     @property
     def keeps_host(self) -> bool:
@@ -92,9 +93,9 @@ class CapiContext(ReconcileContext):
     @property
     def has_host(self) -> bool:
         """Whether our Machine or its infrastructure object exists. If that is unknown, status decides."""
-        recorded = is_lent(self.status)
+        lent_in_status = is_lent(self.status)
         return any(
-            isinstance(part, Present) or (recorded and isinstance(part, Unknown))
+            isinstance(part, Present) or (lent_in_status and isinstance(part, Unknown))
             for part in (self.capi, self.infrastructure)
         )
 

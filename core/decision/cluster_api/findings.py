@@ -22,14 +22,16 @@ def findings_of(context: CapiContext, plan: Plan) -> Findings:
     stored = context.status
     capi = value_of(context.capi)
     return Findings(
-        machine_ref=_reference(plan, capi, stored.machine_ref),
-        bootstrap_ref=_reference(plan, value_of(context.bootstrap), stored.bootstrap_ref),
-        infrastructure_ref=_reference(plan, value_of(context.infrastructure), stored.infrastructure_ref),
+        machine_ref=_reference_for_status(plan, capi, stored.machine_ref),
+        bootstrap_ref=_reference_for_status(plan, value_of(context.bootstrap), stored.bootstrap_ref),
+        infrastructure_ref=_reference_for_status(
+            plan, value_of(context.infrastructure), stored.infrastructure_ref
+        ),
         provider_id=_provider_id(plan, capi, stored.provider_id),
         spec_check=context.spec_check,
         check_at=context.check_at,
-        references=_references(context),
-        host_shared=_host_shared(context),
+        references=_references_condition(context),
+        host_shared=_shared_host_warning(context),
         spec_accepted=spec_condition(context.spec_check) if context.machine.spec else None,
         host_reset=reset_condition(context, plan),
         node_stays=not (context.target.up or context.has_host) and _has_orphaned_node(context),
@@ -37,7 +39,7 @@ def findings_of(context: CapiContext, plan: Plan) -> Findings:
     )
 
 
-def _reference(
+def _reference_for_status(
     plan: Plan, view: CapiMachineView | DependentView | None, stored: ObjectReference | None
 ) -> ObjectReference | None:
     """Return the new reference in status to one object. If the object was not read, keep the stored one."""
@@ -57,7 +59,7 @@ def _provider_id(plan: Plan, capi: CapiMachineView | None, stored: str | None) -
     return (capi.provider_id or None) if capi else stored
 
 
-def _references(context: CapiContext) -> ConditionState | None:
+def _references_condition(context: CapiContext) -> ConditionState | None:
     """Return the condition ReferencesValid if the Cluster is missing, or a kind is unserved or forbidden."""
     obs = context.obs
     cluster = context.machine.intent.cluster_name
@@ -78,7 +80,7 @@ def _references(context: CapiContext) -> ConditionState | None:
     return None
 
 
-def _host_shared(context: CapiContext) -> str:
+def _shared_host_warning(context: CapiContext) -> str:
     """Return a message if another machine or object has the same host; else empty.
 
     Cluster API would install the host for the newer of the two.
@@ -97,6 +99,6 @@ def _has_orphaned_node(context: CapiContext) -> bool:
     """
     if isinstance(context.obs.last_node, Absent):
         return False
-    settled = settle(context)
-    unreadable = settled.unknown is not None and settled.node_ref is not None
-    return settled.pending or (unreadable and context.status.return_deadline is not None)
+    orphan = settle(context)
+    is_recorded_but_unreadable = orphan.unknown is not None and orphan.node_ref is not None
+    return orphan.pending or (is_recorded_but_unreadable and context.status.return_deadline is not None)

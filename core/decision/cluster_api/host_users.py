@@ -18,7 +18,7 @@ from fivespot.core.names import HOST_IN_USE, K0SMOTRON_KIND, MACHINE_KIND, MACHI
 def host_user(context: CapiContext) -> DependentView | None:
     """Return another infrastructure object that uses the host of our spec, or is about to; else None."""
     # A ScheduledMachine's object without a Machine does not count: two such would block each other.
-    for other in _others(context, context.machine.host):
+    for other in _other_objects_with_host(context, context.machine.host):
         if other.done or has_capi_owner(other) or MACHINE_LABEL not in other.metadata.labels:
             return other
     return None
@@ -42,7 +42,9 @@ def displaced_by(context: CapiContext) -> str:
         return user
     if context.joined is not None:
         return ""  # our installation has started a kubelet, which only the reset stops
-    return next((other.metadata.name for other in _others(context, ours.host) if other.done), "")
+    return next(
+        (other.metadata.name for other in _other_objects_with_host(context, ours.host) if other.done), ""
+    )
 
 
 def with_host_spared(context: CapiContext, plan: Plan) -> Plan:
@@ -52,14 +54,18 @@ def with_host_spared(context: CapiContext, plan: Plan) -> Plan:
     address from ours.
     """
     ours = value_of(context.infrastructure)
-    user = displaced_by(context)
-    if ours is None or not user or not ours.host or (context.paused_by is not None and not plan.groups):
+    installed_by = displaced_by(context)
+    if ours is None or not installed_by or not ours.host:
         return plan
-    forget = ForgetHost(target=reference(ours), resource_version=ours.metadata.resource_version, user=user)
+    if context.paused_by is not None and not plan.groups:
+        return plan
+    forget = ForgetHost(
+        target=reference(ours), resource_version=ours.metadata.resource_version, user=installed_by
+    )
     return attrs.evolve(plan, groups=(required(forget), *plan.groups))
 
 
-def _others(context: CapiContext, host: str) -> list[DependentView]:
+def _other_objects_with_host(context: CapiContext, host: str) -> list[DependentView]:
     """Return the infrastructure objects with this host, except the machine's own."""
     name = context.machine.metadata.name
     users = value_of(context.obs.host_users) or ()

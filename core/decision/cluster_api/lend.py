@@ -5,7 +5,7 @@ import attrs
 from fivespot.core.decision.actions import Cordon, Decision, DeleteNode, Part, actions_in
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.common import with_unmounts_limited
-from fivespot.core.decision.cluster_api.down.finalize import machine_stays
+from fivespot.core.decision.cluster_api.down.finalize import is_orphaning_machine
 from fivespot.core.decision.cluster_api.down.removal import plan_down, plan_replacement
 from fivespot.core.decision.cluster_api.host_users import with_host_spared
 from fivespot.core.decision.cluster_api.leftovers import orphaned_node
@@ -25,12 +25,12 @@ def plan_for(context: CapiContext) -> Plan | Decision:
 
     Return a finished Decision instead if a reclaim has to be stored before anything else happens.
     """
-    if (begun := _reclaim_without_machine(context)) is not None:
-        return begun
+    if (stores_reclaim := _store_reclaim_of_orphaned_node(context)) is not None:
+        return stores_reclaim
     plan = plan_up(context) if context.target.up else plan_down(context)
     if plan.replace:
         plan = plan_replacement(context, plan)
-    if machine_stays(context):
+    if is_orphaning_machine(context):
         return plan
     plan = with_stray_nodes_cordoned(context, with_unmounts_limited(context, plan))
     return with_host_spared(context, _with_hours_withdrawn(context, plan))
@@ -43,28 +43,33 @@ def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
 
     These labels promise pods a time on the Node that no longer holds.
     """
-    node = value_of(context.obs.last_node)
-    orphaned = isinstance(context.capi, Absent)
-    if not orphaned:
-        node = context.joined if context.paused_by is not None and context.running is None else None
-    if node is None or node.unschedulable or plan.confirm or not (withdrawal := withdraw_hours(node)):
+    is_machine_absent = isinstance(context.capi, Absent)
+    if is_machine_absent:
+        node = value_of(context.obs.last_node)
+    elif context.paused_by is not None and context.running is None:
+        node = context.joined
+    else:
         return plan
-    if any(isinstance(action, Cordon | DeleteNode) for action in actions_in(plan.groups)):
+    if node is None or node.unschedulable or plan.confirm:
         return plan
-    if orphaned and not orphaned_node.is_left_behind(context, node):
+    withdrawal = withdraw_hours(node)
+    if not withdrawal or any(isinstance(action, Cordon | DeleteNode) for action in actions_in(plan.groups)):
         return plan
-    if orphaned and not context.name_is_free:
-        return ask(Part.MACHINE)
+    if is_machine_absent:
+        if not orphaned_node.is_left_behind(context, node):
+            return plan
+        if not context.machine_is_proven_gone:
+            return ask(Part.MACHINE)
     return attrs.evolve(plan, groups=(*plan.groups, best_effort(*withdrawal)))
 
 
-def _reclaim_without_machine(context: CapiContext) -> Decision | None:
+def _store_reclaim_of_orphaned_node(context: CapiContext) -> Decision | None:
     """Return the decision that stores a reclaim request first seen after the Machine is gone; else None.
 
     Otherwise the request would be lost when its Node is deleted. Between two windows such a request begins no
     hold, because the host is not lent then.
     """
-    node = orphaned_node.wanted_back(context)
+    node = orphaned_node.orphan_awaited_by_owner(context)
     status = context.status
     request = reclaims.request_on(node)
     if node is None or request is None or not reclaims.is_awaited(context.machine):
@@ -72,7 +77,7 @@ def _reclaim_without_machine(context: CapiContext) -> Decision | None:
     lent = context.target.up or is_lent(status)
     if not lent or context.machine.metadata.deleting or reclaims.may_be_handled(request, status.reclaim):
         return None
-    if not context.name_is_free:
+    if not context.machine_is_proven_gone:
         return Decision(status=status, confirm=(Part.MACHINE, Part.LAST_NODE))
     record = new_reclaim(context, request, node)
     return Decision(status=attrs.evolve(status, reclaim=record), events=reclaim_events(context, record))
@@ -83,23 +88,24 @@ def tends_node(context: CapiContext) -> bool:
 
     The Node of a deleted Machine is deleted with it.
     """
-    return context.running is not None and not machine_stays(context)
+    return context.running is not None and not is_orphaning_machine(context)
 
 
 def node_to_stop(context: CapiContext) -> NodeView | None:
     """Return the Node whose pods must be stopped at once; None if there is none, or if it may be a user's."""
     if context.joined is None:
-        return orphaned_node.wanted_back(context) if context.name_is_free else None
+        return orphaned_node.orphan_awaited_by_owner(context) if context.machine_is_proven_gone else None
     # Without a Machine, status may name a Node that a user has taken over.
     lent = isinstance(context.capi, Present) or is_lent(context.status)
     return context.joined if lent and context.is_due_back_now else None
 
 
 def needs_proof(context: CapiContext) -> bool:
-    """Whether `node_to_stop` depends on a live read of the Machine.
+    """Whether the caller must read the Machine from the API server before it calls `node_to_stop`.
 
-    It does if the owner waits for a host whose Node has no Machine in our cache. The caller reads the Machine
-    first, so that it never stops the pods of a Machine that a user has created under the same name.
-    `name_is_free` is true once such a read has found no Machine.
+    The Node may only seem orphaned: our cache lacks a Machine that a user has created under the same name,
+    and the pods of that Machine must not be stopped.
     """
-    return not context.name_is_free and orphaned_node.wanted_back(context) is not None
+    if context.machine_is_proven_gone:
+        return False
+    return orphaned_node.orphan_awaited_by_owner(context) is not None

@@ -22,10 +22,10 @@ def unpause(context: CapiContext, capi: CapiMachineView) -> tuple[AnnotateMachin
     """
     if not capi.paused_condition or context.paused_by is not None or context.cluster is None:
         return ()
-    wake = str(context.cluster.generation)
-    if capi.metadata.annotations.get(names.UNPAUSED) == wake:
+    cluster_generation = str(context.cluster.generation)
+    if capi.metadata.annotations.get(names.UNPAUSED) == cluster_generation:
         return ()
-    return (AnnotateMachine(target=reference(capi), annotations={names.UNPAUSED: wake}),)
+    return (AnnotateMachine(target=reference(capi), annotations={names.UNPAUSED: cluster_generation}),)
 
 
 def removal_annotations(context: CapiContext, capi: CapiMachineView) -> dict[str, str | None]:
@@ -51,16 +51,19 @@ def machine_actions(context: CapiContext, capi: CapiMachineView) -> tuple[Action
     spec = context.machine.spec
     if spec is not None and (spec.machine_template or names.TEMPLATE_KEYS in capi.metadata.annotations):
         template = spec.machine_template or EmbeddedMetadata()
-        labelled, _, annotated = capi.metadata.annotations.get(names.TEMPLATE_KEYS, "").partition(";")
-        labels = _changed(template.labels, capi.metadata.labels, labelled)
-        annotations = _changed(template.annotations, capi.metadata.annotations, annotated)
+        our_keys = capi.metadata.annotations.get(names.TEMPLATE_KEYS, "")
+        our_label_keys, _, our_annotation_keys = our_keys.partition(";")
+        labels = _template_patch(template.labels, capi.metadata.labels, our_label_keys)
+        annotations = _template_patch(template.annotations, capi.metadata.annotations, our_annotation_keys)
         if labels or annotations:
             annotations[names.TEMPLATE_KEYS] = template_keys(template)
             actions.append(LabelMachine(target=reference(capi), labels=labels, annotations=annotations))
     return tuple(actions)
 
 
-def _changed(wanted: Mapping[str, str], present: Mapping[str, str], recorded: str) -> dict[str, str | None]:
+def _template_patch(
+    wanted: Mapping[str, str], present: Mapping[str, str], recorded: str
+) -> dict[str, str | None]:
     """Return the patch that brings a Machine's labels or annotations in line with its template.
 
     `recorded` has the keys that we set earlier, separated by commas. Only those are removed, by None, if they

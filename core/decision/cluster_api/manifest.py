@@ -23,7 +23,7 @@ from fivespot.core.decision.actions import Create, Role
 
 V1BETA1: Final = "v1beta1"
 
-_SSH: Final = 22
+_SSH_PORT: Final = 22
 _CLUSTER: Final = "clusterName"
 _BOOTSTRAP: Final = "bootstrapSpec"
 _INFRASTRUCTURE: Final = "infrastructureSpec"
@@ -90,7 +90,7 @@ def host_in(fields: Mapping[str, Any]) -> str:
     # The same IP address can be written in several ways.
     with contextlib.suppress(ValueError):
         address = str(ip_address(address))
-    port = fields.get("port") or _SSH
+    port = fields.get("port") or _SSH_PORT
     return sys.intern(f"{address.lower().rstrip('.')}:{port}")
 
 
@@ -103,22 +103,22 @@ def drift(wanted: str, annotations: Mapping[str, str]) -> tuple[str, ...]:
     origin = annotations.get(names.CREATED_FROM)
     if not wanted or not origin or origin == wanted:
         return ()
-    return _drift(wanted, origin)
+    return _changed_fields(wanted, origin)
 
 
 @functools.lru_cache(maxsize=256)
-def _drift(wanted: str, origin: str) -> tuple[str, ...]:
+def _changed_fields(wanted: str, origin: str) -> tuple[str, ...]:
     """Return the fields whose digests differ between two lists of `field=digest`.
 
     `wanted` is that of the present spec, and `origin` that from which an object was created. A field that
     `origin` lacks counts as unchanged.
     """
-    before = _digests(origin)
-    now = _digests(wanted)
+    before = _parse_digests(origin)
+    now = _parse_digests(wanted)
     return tuple(name for name, digest in now.items() if before.get(name, digest) != digest)
 
 
-def _digests(text: str) -> dict[str, str]:
+def _parse_digests(text: str) -> dict[str, str]:
     """Parse a list of `field=digest`, separated by spaces, as in the annotation `created-from`."""
     entries = (entry.partition("=") for entry in text.split())
     return {name: digest for name, _, digest in entries}
@@ -131,23 +131,31 @@ def creations(
 
     `origin` has the digests of `made_of`. `strict` applies to the two objects whose fields the user writes.
     """
-    bootstrap = _dependent(machine, spec, spec.bootstrap_spec, _only(origin, _BOOTSTRAP))
-    infrastructure = _dependent(machine, spec, spec.infrastructure_spec, _only(origin, _INFRASTRUCTURE))
+    bootstrap = _dependent_manifest(
+        machine, spec, spec.bootstrap_spec, _digests_for_dependent(origin, _BOOTSTRAP)
+    )
+    infrastructure = _dependent_manifest(
+        machine, spec, spec.infrastructure_spec, _digests_for_dependent(origin, _INFRASTRUCTURE)
+    )
     return (
         Create(role=Role.BOOTSTRAP, name=machine.name, manifest=bootstrap, strict=strict),
         Create(role=Role.INFRASTRUCTURE, name=machine.name, manifest=infrastructure, strict=strict),
-        Create(role=Role.MACHINE, name=machine.name, manifest=_machine(machine, spec, capi_version, origin)),
+        Create(
+            role=Role.MACHINE,
+            name=machine.name,
+            manifest=_machine_manifest(machine, spec, capi_version, origin),
+        ),
     )
 
 
-def _only(origin: str, field: str) -> str:
+def _digests_for_dependent(origin: str, field: str) -> str:
     """Return the digests for a bootstrap or infrastructure object: its own field and the Cluster's name.
 
     `origin` has the digests of all spec fields, as `field=digest`. With only these two, an edit of another
     field does not make the object outdated.
     """
     return " ".join(
-        f"{name}={digest}" for name, digest in _digests(origin).items() if name in (_CLUSTER, field)
+        f"{name}={digest}" for name, digest in _parse_digests(origin).items() if name in (_CLUSTER, field)
     )
 
 
@@ -186,7 +194,7 @@ def owner_reference(machine: Metadata, *, controller: bool) -> dict[str, Any]:
     }
 
 
-def _dependent(
+def _dependent_manifest(
     machine: Metadata, spec: ScheduledMachineSpec, embedded: EmbeddedTemplate, origin: str
 ) -> dict[str, Any]:
     """Return the manifest of a bootstrap or infrastructure object.
@@ -210,7 +218,9 @@ def template_keys(template: EmbeddedMetadata) -> str:
     return ";".join(",".join(sorted(keys)) for keys in (template.labels, template.annotations))
 
 
-def _machine(machine: Metadata, spec: ScheduledMachineSpec, capi_version: str, origin: str) -> dict[str, Any]:
+def _machine_manifest(
+    machine: Metadata, spec: ScheduledMachineSpec, capi_version: str, origin: str
+) -> dict[str, Any]:
     """Return the manifest of the CAPI Machine.
 
     `origin` has the digests of the spec fields that it is made from, which later reveal an edit.
@@ -250,18 +260,18 @@ def _reference(machine: Metadata, embedded: EmbeddedTemplate, capi_version: str)
 
 def _timeouts(spec: ScheduledMachineSpec, capi_version: str) -> dict[str, Any]:
     """Return the Machine's time-outs. For Cluster API, 0 or none means unlimited, so our 0 becomes 1 s."""
-    whole = max(1, spec.graceful_shutdown_timeout.seconds)
-    drain = min(max(1, spec.node_drain_timeout.seconds), whole)
+    removal_seconds = max(1, spec.graceful_shutdown_timeout.seconds)
+    drain_seconds = min(max(1, spec.node_drain_timeout.seconds), removal_seconds)
     if capi_version == V1BETA1:
         return {
-            "nodeDrainTimeout": f"{drain}s",
-            "nodeVolumeDetachTimeout": f"{drain}s",
-            "nodeDeletionTimeout": f"{whole}s",
+            "nodeDrainTimeout": f"{drain_seconds}s",
+            "nodeVolumeDetachTimeout": f"{drain_seconds}s",
+            "nodeDeletionTimeout": f"{removal_seconds}s",
         }
     return {
         "deletion": {
-            "nodeDrainTimeoutSeconds": drain,
-            "nodeVolumeDetachTimeoutSeconds": drain,
-            "nodeDeletionTimeoutSeconds": whole,
+            "nodeDrainTimeoutSeconds": drain_seconds,
+            "nodeVolumeDetachTimeoutSeconds": drain_seconds,
+            "nodeDeletionTimeoutSeconds": removal_seconds,
         }
     }

@@ -60,7 +60,7 @@ def replacing_unhealthy(machine: str, why: str) -> str:
 
 def replacing_machine(machine: str, fields: Sequence[str]) -> str:
     """Say that a Machine is replaced, because these `fields` of the spec were edited before it joined."""
-    return f"replacing Machine {machine}: {_spec(fields)} changed before its host joined"
+    return f"replacing Machine {machine}: {_spec_fields(fields)} changed before its host joined"
 
 
 def replacing_incomplete(machine: str, role: str) -> str:
@@ -79,10 +79,10 @@ def health_check_failed(machine: str, why: str) -> str:
 
 def spec_differs(fields: Sequence[str]) -> str:
     """Say that edits of these `fields` do not reach the running Machine, and wait for the next one."""
-    return f"changes of {_spec(fields)} take effect when the machine is created again"
+    return f"changes of {_spec_fields(fields)} take effect when the machine is created again"
 
 
-def _spec(fields: Sequence[str]) -> str:
+def _spec_fields(fields: Sequence[str]) -> str:
     """Name these fields of the spec in a message, as in `spec.version and spec.bootstrapSpec`."""
     return " and ".join(f"spec.{name}" for name in fields)
 
@@ -275,7 +275,7 @@ _RESETS: Final = {
 """The command that resets a host, by its bootstrap kind. RHEL's sudo does not search /usr/local/bin."""
 
 
-def _reset(bootstrap_kind: str) -> str:
+def _how_to_reset(bootstrap_kind: str) -> str:
     """Say how to remove a host's kubelet by hand, with the command for its bootstrap kind."""
     command = _RESETS.get(bootstrap_kind)
     return f"run `{command}` on the host" if command else "uninstall the kubelet on the host"
@@ -284,14 +284,14 @@ def _reset(bootstrap_kind: str) -> str:
 def host_unreachable(node: str, bootstrap_kind: str) -> str:
     """Warn that a host was unreachable at its removal, so its kubelet may still be installed."""
     effect = "its kubelet may start again until the next join resets the host"
-    return f"Node {node} was unreachable at its removal, so {effect}, or you {_reset(bootstrap_kind)}"
+    return f"Node {node} was unreachable at its removal, so {effect}, or you {_how_to_reset(bootstrap_kind)}"
 
 
 def host_left_alone(node: str, bootstrap_kind: str) -> str:
     """Warn that a deleted machine leaves a host whose kubelet is still installed, and say how to clean up."""
     return (
         f"the host of Node {node} has missed its reset, and this machine is deleted: after each boot, the "
-        f"Node may take work, and ignores reclaims. To clean up, {_reset(bootstrap_kind)}, "
+        f"Node may take work, and ignores reclaims. To clean up, {_how_to_reset(bootstrap_kind)}, "
         f"then `kubectl delete node {node}` in the child cluster"
     )
 
@@ -302,8 +302,9 @@ def reset_missed(reported: str, bootstrap_kind: str) -> str:
     `reported` is the message of the condition HostReset. The reset command is added if that lacks it, as in
     earlier releases.
     """
-    remedy = _reset(bootstrap_kind)
-    return f"{reported}; no next join follows{'' if remedy in reported else f', so {remedy}'}"
+    remedy = _how_to_reset(bootstrap_kind)
+    text = f"{reported}; no next join follows"
+    return text if remedy in reported else f"{text}, so {remedy}"
 
 
 def reset_at_risk(why: str, bootstrap_kind: str) -> str:
@@ -312,7 +313,7 @@ def reset_at_risk(why: str, bootstrap_kind: str) -> str:
     `why` is the reason to doubt that the host is on. The message ends with the manual remedy.
     """
     risk = "if the host is off when its Machine is deleted, it misses its reset"
-    return f"{why}; {risk}: then {_reset(bootstrap_kind)}"
+    return f"{why}; {risk}: then {_how_to_reset(bootstrap_kind)}"
 
 
 def node_unseen(node: str, bootstrap_kind: str) -> str:

@@ -28,14 +28,14 @@ def tokens_for(machine: MachineView, capi: CapiMachineView | None, former_provid
     CAPI Machine.
     """
     status = machine.status
-    recorded = (status.node_ref, status.last_node, status.reclaim.node if status.reclaim else None)
-    return {
-        *names_of(machine.metadata),
-        *(node.name for node in recorded if node is not None),
-        *((capi.provider_id, capi.node_name) if capi is not None else ()),
-        status.provider_id or "",
-        former_provider_id,
-    } - {""}
+    tokens = {*names_of(machine.metadata), status.provider_id or "", former_provider_id}
+    reclaimed_node = status.reclaim.node if status.reclaim else None
+    for node in (status.node_ref, status.last_node, reclaimed_node):
+        if node is not None:
+            tokens.add(node.name)
+    if capi is not None:
+        tokens.update((capi.provider_id, capi.node_name))
+    return tokens - {""}
 
 
 def find_nodes(
@@ -63,11 +63,11 @@ def find_node(machine: MachineView, capi: CapiMachineView | None, nodes: Nodes) 
     if capi.node_name:
         return nodes.named(capi.node_name)
     # k0smotron sets the provider id of a Node after it has joined.
-    named = nodes.matching(*names_of(machine.metadata))
-    if joined := [node for node in named if not node.provider_id]:
-        return Present(joined[0])
-    if named and not capi.provider_id:
-        return Present(max(named, key=lambda node: node.ready))
+    naming_machine = nodes.matching(*names_of(machine.metadata))
+    if without_provider_id := [node for node in naming_machine if not node.provider_id]:
+        return Present(without_provider_id[0])
+    if naming_machine and not capi.provider_id:
+        return Present(max(naming_machine, key=lambda node: node.ready))
     return Absent(live=not capi.provider_id)
 
 
@@ -111,27 +111,27 @@ def our_node(obs: Observation, machine: Metadata, capi: Known[CapiMachineView]) 
         return Absent(live=True)
     node = obs.node.value
     if isinstance(capi, Unknown):
-        if machine_named_by(node) in names_of(machine) and not _is_another(obs, node):
+        if machine_named_by(node) in names_of(machine) and not _may_be_users_node(obs, node):
             return obs.node
         return Unknown(
             reasons.NO_NODE_YET, f"Node {node.name} may be another machine's: its Machine could not be read"
         )
-    wanted = capi.value.provider_id
+    our_provider_id = capi.value.provider_id
     if not node.provider_id:
         return Unknown(reasons.NO_NODE_YET, f"Node {node.name} has no provider id yet")
-    if not wanted and not capi.value.node_name:
+    if not our_provider_id and not capi.value.node_name:
         # It is left from an earlier Machine, or Cluster API has not recorded it yet.
         return Absent(live=True)
-    if not wanted:
+    if not our_provider_id:
         return Unknown(
             reasons.NO_NODE_YET,
             f"Node {node.name} may be another machine's: the Machine has no provider id yet",
         )
     # With another provider id, it is another machine's Node, which has this name by chance.
-    return obs.node if node.provider_id == wanted else Absent()
+    return obs.node if node.provider_id == our_provider_id else Absent()
 
 
-def _is_another(obs: Observation, node: NodeView) -> bool:
+def _may_be_users_node(obs: Observation, node: NodeView) -> bool:
     """Whether the CAPI Machine cannot be read, and status records a different Node than `node`.
 
     `node` may then belong to a user's Machine.
@@ -147,14 +147,14 @@ def joined_node(
 
     Until then, the machine is not Active. But the Node may have pods, and a reclaim request.
     """
-    seen = value_of(obs.node)
-    if seen is None or _is_another(obs, seen):
+    observed = value_of(obs.node)
+    if observed is None or _may_be_users_node(obs, observed):
         return node
-    if paused and capi is not None and not capi.provider_id and seen in obs.unclaimed_nodes:
+    if paused and capi is not None and not capi.provider_id and observed in obs.unclaimed_nodes:
         # Cluster API records no provider id during a pause, and the owner must not wait for its end.
         return obs.node
-    joining = isinstance(node, Unknown) and not seen.provider_id
-    return obs.node if joining and machine_named_by(seen) in names_of(machine) else node
+    awaits_provider_id = isinstance(node, Unknown) and not observed.provider_id
+    return obs.node if awaits_provider_id and machine_named_by(observed) in names_of(machine) else node
 
 
 def needs_pods(machine: MachineView, node: NodeView) -> bool:

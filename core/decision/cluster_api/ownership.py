@@ -45,7 +45,7 @@ def has_capi_owner(view: DependentView) -> bool:
     return any(owner.kind == CAPI_MACHINE_KIND for owner in view.metadata.owners)
 
 
-def is_elsewhere(capi: CapiMachineView, machine: MachineView) -> bool:
+def is_in_other_cluster(capi: CapiMachineView, machine: MachineView) -> bool:
     """Whether the Machine is in another Cluster than `spec.clusterName`.
 
     This happens after an edit of that field, which only an older CRD allows.
@@ -65,16 +65,17 @@ def foreign_roles(obs: Observation) -> tuple[Role, ...]:
     capi = value_of(obs.capi_machine)
     foreign = [Role.MACHINE] if capi is not None and not _is_our_machine(capi, machine) else []
     bootstrap, infrastructure = (capi.bootstrap, capi.infrastructure) if capi else (None, None)
-    for role, known, recorded, named in (
+    for role, known, ref_in_status, ref_in_machine in (
         (Role.BOOTSTRAP, obs.bootstrap, status.bootstrap_ref, bootstrap),
         (Role.INFRASTRUCTURE, obs.infrastructure, status.infrastructure_ref, infrastructure),
     ):
         if (view := value_of(known)) is None:
             continue
-        if named is not None and (named.kind, named.name) == (view.kind, view.metadata.name):
+        kind_and_name = (view.kind, view.metadata.name)
+        if ref_in_machine is not None and (ref_in_machine.kind, ref_in_machine.name) == kind_and_name:
             ours = Role.MACHINE not in foreign
         else:
-            ours = is_ours(view.metadata, machine.metadata, recorded)
+            ours = is_ours(view.metadata, machine.metadata, ref_in_status)
         if not ours:
             foreign.append(role)
     return tuple(foreign)
@@ -85,7 +86,7 @@ def _is_our_machine(capi: CapiMachineView, machine: MachineView) -> bool:
 
     A Machine in another Cluster counts only if it has our owner reference already.
     """
-    if is_elsewhere(capi, machine) and owned_by(capi.metadata, machine.metadata) is None:
+    if is_in_other_cluster(capi, machine) and owned_by(capi.metadata, machine.metadata) is None:
         return False  # if we adopted it, we could not drain its Node
     return is_ours(capi.metadata, machine.metadata, machine.status.machine_ref)
 
@@ -104,11 +105,14 @@ def adoptions(
     the old one. `undo` serves `--cascade=orphan`. `host` is the infrastructure object.
     """
     actions = []
-    needed = owned_by if undo else _needs_owner
     for role, known in ((Role.MACHINE, capi), (Role.INFRASTRUCTURE, host), (Role.BOOTSTRAP, bootstrap)):
-        if isinstance(known, Present) and needed(known.value.metadata, machine):
+        if not isinstance(known, Present):
+            continue
+        meta = known.value.metadata
+        needs_patch = owned_by(meta, machine) is not None if undo else _needs_owner(meta, machine)
+        if needs_patch:
             target = reference(known.value)
-            version = known.value.metadata.resource_version
+            version = meta.resource_version
             actions.append(AdoptOwner(role=role, target=target, resource_version=version, undo=undo))
     return tuple(actions)
 

@@ -13,12 +13,14 @@ def failure_of(context: CapiContext, capi: CapiMachineView) -> str:
     providers' own objects come first. Once there is a provider id, a failure counts only while both the
     Machine and a provider report it.
     """
-    host = value_of(context.infrastructure)
+    infrastructure = value_of(context.infrastructure)
     bootstrap = value_of(context.bootstrap)
-    reported = next((view.failure for view in (host, bootstrap) if view is not None and view.failure), "")
-    if capi.provider_id or (host is not None and host.done):
-        return reported if capi.failure else ""
-    return reported or capi.failure
+    provider_failure = next(
+        (view.failure for view in (infrastructure, bootstrap) if view is not None and view.failure), ""
+    )
+    if capi.provider_id or (infrastructure is not None and infrastructure.done):
+        return provider_failure if capi.failure else ""
+    return provider_failure or capi.failure
 
 
 def with_provider_error(context: CapiContext, message: str) -> str:

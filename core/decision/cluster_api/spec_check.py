@@ -120,13 +120,7 @@ def result_of(machine: MachineView, errors: Sequence[DryRunError], now: datetime
     Unknown fields come first, then a refusal, then a missing response. The result becomes `status.specCheck`.
     """
     errors = [error for error in errors if not _counts_twice(machine, error)]
-    unknown = [
-        f"spec.{error.create.role.value}Spec.{one_line(field, 100)}"
-        for error in errors
-        if error.create.strict
-        for field in _UNKNOWN_FIELD.findall(error.message)
-    ]
-    if unknown:
+    if unknown := _unknown_field_paths(errors):
         reason = reasons.UNKNOWN_FIELDS
         text = messages.unknown_fields(unknown)
     elif refused := [error.message for error in errors if error.answered]:
@@ -138,6 +132,16 @@ def result_of(machine: MachineView, errors: Sequence[DryRunError], now: datetime
     else:
         return SpecCheck(digest=machine.digest, reason=reasons.DRY_RUN_PASSED)
     return SpecCheck(digest=machine.digest, reason=reason, message=in_brief(text), checked_at=now)
+
+
+def _unknown_field_paths(errors: Sequence[DryRunError]) -> list[str]:
+    """Return the fields that strict dry runs report as unknown, as paths in the ScheduledMachine."""
+    paths: list[str] = []
+    for error in errors:
+        if error.create.strict:
+            fields = _UNKNOWN_FIELD.findall(error.message)
+            paths.extend(f"spec.{error.create.role.value}Spec.{one_line(field, 100)}" for field in fields)
+    return paths
 
 
 def _counts_twice(machine: MachineView, error: DryRunError) -> bool:
@@ -155,29 +159,43 @@ def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck |
     replaces it. A spec from a release without dry runs is marked `lenient`: its unknown fields block nothing.
     """
     machine = obs.machine
-    status = obs.machine.status
-    check = status.spec_check
-    if (check is None and obs.spec_check is None) or (check is not None and machine.spec is None):
-        return check
+    check = machine.status.spec_check
     if check is None:
-        # The controller writes the field with its first status, so this status is from a release without it.
-        inherited = status.phase is not None and status.observed_generation in (
-            None,
-            machine.metadata.generation,
-        )
-        if inherited and machine.spec is None:
+        if obs.spec_check is None:
+            return None  # the caller makes no dry runs
+        predates_dry_runs = _has_reconciled_this_spec(machine)
+        if predates_dry_runs and machine.spec is None:
             return None  # an invalid spec has no digest yet
-        check = SpecCheck(digest=machine.digest, lenient=inherited or None)
+        check = SpecCheck(digest=machine.digest, lenient=predates_dry_runs or None)
+    elif machine.spec is None:
+        return check
     elif check.digest != machine.digest:
         check = SpecCheck(digest=machine.digest)
+    return _with_new_result(obs, capi, check)
+
+
+def _has_reconciled_this_spec(machine: MachineView) -> bool:
+    """Whether a controller has written status for the present spec.
+
+    The controller writes `specCheck` with its first status, so a status without it is from an older release.
+    """
+    status = machine.status
+    return status.phase is not None and status.observed_generation in (None, machine.metadata.generation)
+
+
+def _with_new_result(obs: Observation, capi: CapiMachineView | None, check: SpecCheck) -> SpecCheck:
+    """Return `check` updated by a dry run in the observation, or by a Machine that was just created."""
+    machine = obs.machine
     result = value_of(obs.spec_check)
-    short = result == passed_short_check(machine) and check.reason is None
+    passed_only_short_check = result == passed_short_check(machine) and check.reason is None
     if result is not None and result.digest == check.digest and result.reason is not None:
         check = attrs.evolve(result, lenient=check.lenient)
-    created = (
-        capi is not None and not is_lent(status) and not drift(machine.made_of, capi.metadata.annotations)
+    was_just_created = (
+        capi is not None
+        and not is_lent(machine.status)
+        and not drift(machine.made_of, capi.metadata.annotations)
     )
-    if created and (short or check.reason == reasons.DRY_RUN_REFUSED):
+    if was_just_created and (passed_only_short_check or check.reason == reasons.DRY_RUN_REFUSED):
         # The API server has accepted the real objects since.
         return SpecCheck(digest=check.digest, lenient=check.lenient, reason=reasons.DRY_RUN_PASSED)
     return check
@@ -212,17 +230,19 @@ def next_check(obs: Observation, check: SpecCheck | None, now: datetime) -> date
         return None
     if check.reason is None:
         # Until status has a new Machine, a quota would count it twice.
-        unreported = isinstance(obs.capi_machine, Present) and machine.status.phase is None
-        return None if unreported else now
+        status_lacks_machine = isinstance(obs.capi_machine, Present) and machine.status.phase is None
+        return None if status_lacks_machine else now
     if check.checked_at is None:
         return None
-    found = condition(machine.status.conditions, reasons.SPEC_ACCEPTED)
-    valid = condition(machine.status.conditions, reasons.REFERENCES_VALID)
-    arrived = valid.last_transition_time if valid is not None and valid.status == "True" else None
-    if arrived is not None and check.checked_at < arrived <= now:
+    accepted = condition(machine.status.conditions, reasons.SPEC_ACCEPTED)
+    references = condition(machine.status.conditions, reasons.REFERENCES_VALID)
+    valid_since = (
+        references.last_transition_time if references is not None and references.status == "True" else None
+    )
+    if valid_since is not None and check.checked_at < valid_since <= now:
         return now  # a missing CRD has arrived since
-    since = found.last_transition_time if found is not None else None
-    return recheck_at(since or check.checked_at, check.checked_at)
+    failing_since = accepted.last_transition_time if accepted is not None else None
+    return recheck_at(failing_since or check.checked_at, check.checked_at)
 
 
 def spec_condition(check: SpecCheck | None) -> ConditionState | None:

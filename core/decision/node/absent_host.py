@@ -9,7 +9,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.core.decision.actions import DeletePod, EvictPod, PodEndCause, actions_in
+from fivespot.core.decision.actions import DeletePod, EvictPod, Group, PodEndCause, actions_in
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.agent_features import announces_stop
 from fivespot.core.decision.node.disruption import explained
@@ -40,17 +40,20 @@ def with_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
     if node is None or not is_absent(node) or context.paused_by is not None:
         return plan
     cause, times = _deletion_times(context, node)
-    deleted = {it.uid for it in actions_in(plan.groups) if isinstance(it, DeletePod)}
-    due = [pod for pod, at in times if at <= context.now and pod.uid not in deleted]
-    uids = {pod.uid for pod in due}
-    groups = [
-        attrs.evolve(group, actions=kept)
-        for group in plan.groups
-        if (kept := tuple([it for it in group.actions if not (isinstance(it, EvictPod) and it.uid in uids)]))
-    ]
-    deletions = best_effort(*explained(map(confirmed_deletion, due), cause, node, due))
+    already_deleted = {action.uid for action in actions_in(plan.groups) if isinstance(action, DeletePod)}
+    due_pods = [pod for pod, at in times if at <= context.now and pod.uid not in already_deleted]
+    due_uids = {pod.uid for pod in due_pods}
+    groups = [_without_evictions(group, due_uids) for group in plan.groups]
+    deletions = best_effort(*explained(map(confirmed_deletion, due_pods), cause, node, due_pods))
     wakes = (*plan.wakes, *(at for _, at in times))
     return attrs.evolve(plan, groups=groups_of(*groups, deletions), wakes=wakes)
+
+
+def _without_evictions(group: Group, pod_uids: set[str]) -> Group:
+    kept = [
+        action for action in group.actions if not (isinstance(action, EvictPod) and action.uid in pod_uids)
+    ]
+    return attrs.evolve(group, actions=tuple(kept))
 
 
 def _deletion_times(
@@ -67,10 +70,16 @@ def _deletion_times(
         return PodEndCause.HOST_STOPS, [
             (pod, later(at, context.obs.clock_set_by)) for pod, at in stop_times(context)
         ]
-    since = _silent_since(node)
-    undeleted = [pod for pod in context.pods if has_to_go(pod) and not pod.deleting]
-    ends = [(pod, since and _toleration_end(pod, since)) for pod in undeleted]
-    return PodEndCause.HOST_SILENT, [(pod, later(end, -_HEAD_START)) for pod, end in ends if end is not None]
+    silent_since = _silent_since(node)
+    if silent_since is None:
+        return PodEndCause.HOST_SILENT, []
+    times = []
+    for pod in context.pods:
+        if has_to_go(pod) and not pod.deleting:
+            tolerated_until = _toleration_end(pod, silent_since)
+            if tolerated_until is not None:
+                times.append((pod, later(tolerated_until, -_HEAD_START)))
+    return PodEndCause.HOST_SILENT, times
 
 
 def _toleration_end(pod: PodView, since: datetime) -> datetime | None:
@@ -89,5 +98,7 @@ def _silent_since(node: NodeView) -> datetime | None:
     """
     if node.reachable:
         return None
-    taints = (it for it in node.taints if it.key == UNREACHABLE and it.effect == "NoExecute")
-    return next((instant_or_none(it.time_added) for it in taints), None)
+    for taint in node.taints:
+        if taint.key == UNREACHABLE and taint.effect == "NoExecute":
+            return instant_or_none(taint.time_added)
+    return None

@@ -15,12 +15,12 @@ from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, TRIGGERS, WAKE
 from fivespot.core.protocol.heartbeat import Heartbeat
 
 _NO_PROGRAMS: Final = list_digest(AgentConfig())
-_READS_NODE: Final = timedelta(seconds=90)
+_ANNOTATION_TIMEOUT: Final = timedelta(seconds=90)
 """How long an agent may take to confirm a trigger in a Node annotation: two heartbeats.
 
 An agent reads its Node before each heartbeat, but the first may repeat an earlier scan.
 """
-_GETS_LIST: Final = timedelta(seconds=210)
+_CONFIG_TIMEOUT: Final = timedelta(seconds=210)
 """How long an agent may take to confirm a trigger in its configuration: three heartbeats.
 
 The configuration may come through a ConfigMap and an installer.
@@ -53,14 +53,14 @@ def features_on(spec: ScheduledMachineSpec, node: NodeView) -> tuple[AgentFeatur
     return (*spec.triggers, *(feature for feature, is_on in asked if is_on))
 
 
-def has_list(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
+def watches_programs_of_spec(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
     """Whether the heartbeat shows that the agent watches the list of programs in the spec."""
     return beat.digest == confirmation(agent_file(spec)).digest
 
 
-def is_confirmed(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
+def confirms_owner_detection(spec: ScheduledMachineSpec, beat: Heartbeat) -> bool:
     """Whether the heartbeat confirms all ways to detect the owner: programs, triggers and `awayFor`."""
-    return has_list(spec, beat) and beat.fulfilled >= {*spec.triggers, AWAY_FOR}
+    return watches_programs_of_spec(spec, beat) and beat.fulfilled >= {*spec.triggers, AWAY_FOR}
 
 
 def ignored_triggers(triggers: Iterable[Trigger], node: NodeView) -> tuple[Trigger, ...]:
@@ -69,7 +69,7 @@ def ignored_triggers(triggers: Iterable[Trigger], node: NodeView) -> tuple[Trigg
     The agent does not watch for these, so it could miss the owner.
     """
     beat = keys.HEARTBEAT.on(node)
-    return () if beat is None else tuple([it for it in triggers if beat.confirms(it) is None])
+    return () if beat is None else tuple([trigger for trigger in triggers if beat.confirms(trigger) is None])
 
 
 def is_overdue(trigger: Trigger, spec: ScheduledMachineSpec, node: NodeView, repeated_for: timedelta) -> bool:
@@ -78,9 +78,9 @@ def is_overdue(trigger: Trigger, spec: ScheduledMachineSpec, node: NodeView, rep
     The time counts only once the trigger has reached the Node. During a pause, no edit of the spec does.
     """
     if trigger.annotation:
-        return trigger.annotation in node.annotations and repeated_for >= _READS_NODE
+        return trigger.annotation in node.annotations and repeated_for >= _ANNOTATION_TIMEOUT
     has_arrived = node.annotations.get(AGENT_CONFIG) == agent_file(spec, comments=False)
-    return has_arrived and repeated_for >= _GETS_LIST
+    return has_arrived and repeated_for >= _CONFIG_TIMEOUT
 
 
 def watches_nothing(node: NodeView) -> bool:

@@ -16,9 +16,9 @@ from fivespot.core.decision.node import messages
 from fivespot.core.decision.node.agent_features import (
     announces_stop,
     features_on,
-    has_list,
     is_asked,
     watches_nothing,
+    watches_programs_of_spec,
 )
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState
@@ -41,11 +41,11 @@ AGENT_PROBLEMS: Final = frozenset(
 OWNER_UNSEEN: Final = AGENT_PROBLEMS | {reasons.LOCK_NOT_REPORTED}
 """With these reasons, no agent can say that the owner is away."""
 
-_START: Final = timedelta(minutes=4)
+_START_TIMEOUT: Final = timedelta(minutes=4)
 """How long an agent may take to start, which includes the pull of its image, or to get a new list."""
-_UNREAD: Final = timedelta(minutes=2)
+_UNREADABLE_NODE_GRACE: Final = timedelta(minutes=2)
 """How long the condition stays True while the Node cannot be read, as after the start of a controller."""
-_NEVER_LOCKS: Final = timedelta(hours=4)
+_FIRST_LOCK_TIMEOUT: Final = timedelta(hours=4)
 """How long a desktop that has reported no lock may keep its Node closed without a Warning."""
 _TAINT: Final = NodeTaint(key=AGENT_TAINT, effect=TaintEffect.NO_SCHEDULE)
 
@@ -72,17 +72,17 @@ def agent_readiness(context: ReconcileContext) -> Readiness:
     The result is empty if no agent is needed now.
     """
     spec = context.machine.spec
-    if spec is None or not spec.has_agent or not _matters(context):
+    if spec is None or not spec.has_agent or not _is_agent_needed_now(context):
         return _NO_AGENT
-    before = condition(context.status.conditions, reasons.AGENT_READY)
+    stored = condition(context.status.conditions, reasons.AGENT_READY)
     if context.joined is not None:
-        found = _by_heartbeat(context, context.joined, spec, before)
-        return _with_taint_named(found) if _is_unwatched(context) else found
-    if before is None or not isinstance(context.node, Unknown):
+        readiness = _by_heartbeat(context, context.joined, spec, stored)
+        return _with_taint_named(readiness) if _is_unwatched(context) else readiness
+    if stored is None or not isinstance(context.node, Unknown):
         return _NO_AGENT
-    until = _unchanged_until(context, _UNREAD)
-    if before.reason in AGENT_PROBLEMS or (until is not None and context.now < until):
-        return Readiness(ConditionState(before.status, before.reason, before.message), until)
+    until = _heartbeat_expiry(context, _UNREADABLE_NODE_GRACE)
+    if stored.reason in AGENT_PROBLEMS or (until is not None and context.now < until):
+        return Readiness(ConditionState(stored.status, stored.reason, stored.message), until)
     return Readiness(ConditionState("Unknown", context.node.reason, context.node.why))
 
 
@@ -126,16 +126,16 @@ def _is_unwatched(context: ReconcileContext) -> bool:
     )
 
 
-def _with_taint_named(found: Readiness) -> Readiness:
+def _with_taint_named(readiness: Readiness) -> Readiness:
     """Add to the message of an AgentReady that is not True that a taint keeps new pods away."""
-    state = found.condition
+    state = readiness.condition
     if state is None or state.status == "True":
-        return found
+        return readiness
     text = f"{state.message}; {messages.WATCHES_NOTHING}"
-    return attrs.evolve(found, condition=ConditionState(state.status, state.reason, text))
+    return attrs.evolve(readiness, condition=ConditionState(state.status, state.reason, text))
 
 
-def _matters(context: ReconcileContext) -> bool:
+def _is_agent_needed_now(context: ReconcileContext) -> bool:
     """Whether AgentReady matters now: the agent could free the host sooner, or could open a closed Node."""
     if context.may_keep_host:
         return context.target.manner is not Manner.NOW
@@ -144,9 +144,9 @@ def _matters(context: ReconcileContext) -> bool:
 
 
 def _by_heartbeat(
-    context: ReconcileContext, node: NodeView, spec: ScheduledMachineSpec, before: Condition | None
+    context: ReconcileContext, node: NodeView, spec: ScheduledMachineSpec, stored: Condition | None
 ) -> Readiness:
-    """Derive AgentReady from the Node's heartbeat. `before` is the stored condition.
+    """Derive AgentReady from the Node's heartbeat.
 
     The first problem counts: no heartbeat, a silent agent, a host that stops, an outdated configuration, a
     failing feature, or a desktop that reports no lock. The result also says when to check again.
@@ -156,64 +156,80 @@ def _by_heartbeat(
     if beat is None:
         text = messages.agent_not_seen(node.name, spec, lent=context.keeps_host)
         problem = ConditionState("Unknown", reasons.AGENT_NOT_SEEN, text)
-        return _after_start(context, before, starting, problem)
+        return _starting_or_problem(context, stored, starting, problem)
     # A heartbeat from before this process may have any age. Until it changes, the stored reason counts.
     renewed = context.obs.heartbeat is None or context.obs.heartbeat.renewed
-    stored = before.reason if before is not None else ""
-    until = _unchanged_until(context, context.policy.agent_silent_after)
-    if (until is not None and context.now >= until) or (not renewed and stored == reasons.AGENT_SILENT):
+    stored_reason = stored.reason if stored is not None else ""
+    silent_at = _heartbeat_expiry(context, context.policy.agent_silent_after)
+    has_timed_out = silent_at is not None and context.now >= silent_at
+    is_still_silent = not renewed and stored_reason == reasons.AGENT_SILENT
+    if has_timed_out or is_still_silent:
         text = messages.agent_silent(node.name, spec, lent=context.keeps_host)
         return Readiness(ConditionState("False", reasons.AGENT_SILENT, text))
     if beat.host_stops:
         return Readiness(
-            ConditionState("Unknown", reasons.AGENT_STARTING, messages.host_stops(node.name)), until
+            ConditionState("Unknown", reasons.AGENT_STARTING, messages.host_stops(node.name)), silent_at
         )
-    if text := _outdated(node, spec, beat):
+    if text := _config_mismatch(node, spec, beat):
         problem = ConditionState("False", reasons.AGENT_OUTDATED, text)
-        outdated = _after_start(context, before, starting, problem)
-        return Readiness(outdated.condition, min(filter(None, (outdated.until, until)), default=None))
-    if failed := [it for it in features_on(spec, node) if it in _REASON_OF_FAILURE and not beat.confirms(it)]:
-        text = messages.agent_fails(node.name, failed[0])
-        return Readiness(ConditionState("False", _REASON_OF_FAILURE[failed[0]], text), until)
+        outdated = _starting_or_problem(context, stored, starting, problem)
+        return Readiness(outdated.condition, _earliest(outdated.until, silent_at))
+    if failure := _feature_failure(node, spec, beat):
+        return Readiness(failure, silent_at)
+    check_at = silent_at
     if beat.answer is OwnerReport.LOCK_UNREPORTED and not context.keeps_host:
-        if (warn_at := _lock_overdue_at(context, before)) <= context.now:
+        warn_at = _lock_overdue_at(context, stored)
+        if warn_at <= context.now:
             text = messages.lock_not_reported(node.name)
-            return Readiness(ConditionState("False", reasons.LOCK_NOT_REPORTED, text), until)
-        until = min(until or warn_at, warn_at)
-    if renewed or stored == reasons.AGENT_WATCHING:
-        return _watching(node, spec, beat, until)
-    return Readiness(starting, until)
+            return Readiness(ConditionState("False", reasons.LOCK_NOT_REPORTED, text), silent_at)
+        check_at = _earliest(silent_at, warn_at)
+    if renewed or stored_reason == reasons.AGENT_WATCHING:
+        return _watching(node, spec, beat, check_at)
+    return Readiness(starting, check_at)
 
 
-def _lock_overdue_at(context: ReconcileContext, before: Condition | None) -> datetime:
+def _earliest(*times: datetime | None) -> datetime | None:
+    return min((at for at in times if at is not None), default=None)
+
+
+def _feature_failure(node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat) -> ConditionState | None:
+    """Return AgentReady as False for the first essential feature that the heartbeat does not confirm."""
+    for feature in features_on(spec, node):
+        if feature in _REASON_OF_FAILURE and not beat.confirms(feature):
+            text = messages.agent_fails(node.name, feature)
+            return ConditionState("False", _REASON_OF_FAILURE[feature], text)
+    return None
+
+
+def _lock_overdue_at(context: ReconcileContext, stored: Condition | None) -> datetime:
     """Return when to warn that the desktop has never reported a screen lock.
 
-    The wait counts from when the stored condition, `before`, became True.
+    The wait counts from when the stored condition became True.
     """
-    if before is not None and before.reason == reasons.LOCK_NOT_REPORTED:
+    if stored is not None and stored.reason == reasons.LOCK_NOT_REPORTED:
         return context.now
-    since = before.last_transition_time if before is not None and before.status == "True" else None
-    return later(since or context.now.replace(microsecond=0), _NEVER_LOCKS)
+    since = stored.last_transition_time if stored is not None and stored.status == "True" else None
+    return later(since or context.now.replace(microsecond=0), _FIRST_LOCK_TIMEOUT)
 
 
-def _outdated(node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat) -> str:
+def _config_mismatch(node: NodeView, spec: ScheduledMachineSpec, beat: Heartbeat) -> str:
     """Return how the agent's configuration differs from the spec; empty if it does not."""
-    if not has_list(spec, beat):
+    if not watches_programs_of_spec(spec, beat):
         return messages.agent_outdated(node.name)
     ignored = (feature for feature in features_on(spec, node) if beat.confirms(feature) is None)
     return next((messages.agent_ignores(node.name, feature) for feature in ignored), "")
 
 
-def _after_start(
-    context: ReconcileContext, before: Condition | None, starting: ConditionState, problem: ConditionState
+def _starting_or_problem(
+    context: ReconcileContext, stored: Condition | None, starting: ConditionState, problem: ConditionState
 ) -> Readiness:
     """Return the condition `starting` during the agent's start-up time, and `problem` after it.
 
-    The wait counts from when the stored condition, `before`, became Unknown.
+    The wait counts from when the stored condition became Unknown.
     """
-    since = before.last_transition_time if before is not None and before.status == "Unknown" else None
-    until = later(since or context.now.replace(microsecond=0), _START)
-    if context.now >= until or (before is not None and before.reason in AGENT_PROBLEMS):
+    since = stored.last_transition_time if stored is not None and stored.status == "Unknown" else None
+    until = later(since or context.now.replace(microsecond=0), _START_TIMEOUT)
+    if context.now >= until or (stored is not None and stored.reason in AGENT_PROBLEMS):
         return Readiness(problem)
     return Readiness(starting, until)
 
@@ -223,19 +239,23 @@ def _watching(
 ) -> Readiness:
     """Return AgentReady as True, and OwnerFirst as False if `ownerFirst` is set but not in force."""
     text = messages.agent_watching(node.name, spec)
-    first = None
+    owner_first = None
     if spec.reclaim and spec.reclaim.owner_first and not beat.owner_first:
         text = messages.owner_not_first(node.name, spec)
-        first = ConditionState("False", reasons.OWNER_NOT_FIRST, text)
-    failures = [messages.agent_fails(node.name, it) for it in features_on(spec, node) if it in beat.failed]
+        owner_first = ConditionState("False", reasons.OWNER_NOT_FIRST, text)
+    failures = [
+        messages.agent_fails(node.name, feature)
+        for feature in features_on(spec, node)
+        if feature in beat.failed
+    ]
     text = "; ".join((text, *failures))
-    return Readiness(ConditionState("True", reasons.AGENT_WATCHING, text), until, first)
+    return Readiness(ConditionState("True", reasons.AGENT_WATCHING, text), until, owner_first)
 
 
-def _unchanged_until(context: ReconcileContext, limit: timedelta | None) -> datetime | None:
+def _heartbeat_expiry(context: ReconcileContext, limit: timedelta | None) -> datetime | None:
     """Return when the agent's heartbeat will have gone without a renewal for `limit`.
 
     Callers stop trusting the heartbeat then. Return None without a limit, or if its age is not measured.
     """
-    seen = context.obs.heartbeat
-    return None if seen is None or limit is None else later(context.now, limit - seen.age)
+    heartbeat = context.obs.heartbeat
+    return None if heartbeat is None or limit is None else later(context.now, limit - heartbeat.age)

@@ -31,41 +31,45 @@ def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...
     label, to save a request, but it does not wait for a ConfigMap that fails: its agent needs none.
     """
     spec = context.machine.spec
-    known = context.obs.agent_config
+    config_map = context.obs.agent_config
     failure = context.obs.failure
     if spec is None:
         return ()
     text = agent_file(spec, comments=False) if spec.has_agent else None
     labelled = is_labelled(node.labels)
-    if isinstance(known, Unknown):
+    if isinstance(config_map, Unknown):
         return _label_steps(node, agent=labelled, config=text)
-    steps = _config_map(spec, node, value_of(known)) if spec.has_agent or labelled else ()
-    if not steps:
+    config_map_steps = (
+        _config_map_steps(spec, node, value_of(config_map)) if spec.has_agent or labelled else ()
+    )
+    if not config_map_steps:
         return _label_steps(node, agent=spec.has_agent, config=text)
-    failed = failure is not None and failure.of_agent
-    return (*steps, *_label_steps(node, agent=labelled, config=text)) if failed else steps
+    config_map_failed = failure is not None and failure.of_agent
+    if config_map_failed:
+        return (*config_map_steps, *_label_steps(node, agent=labelled, config=text))
+    return config_map_steps
 
 
-def withdraw_list(node: NodeView) -> tuple[LabelNode, ...]:
+def withdraw_agent_config(node: NodeView) -> tuple[LabelNode, ...]:
     """Return the action that removes the annotation `agent-config` from a Node that 5-Spot gives up."""
     return _label_steps(node, agent=is_labelled(node.labels), config=None)
 
 
-def _config_map(
-    spec: ScheduledMachineSpec, node: NodeView, found: AgentConfigView | None
+def _config_map_steps(
+    spec: ScheduledMachineSpec, node: NodeView, existing: AgentConfigView | None
 ) -> tuple[Action, ...]:
-    """Return the action that writes or deletes the agent's ConfigMap; none if `found` matches the spec."""
+    """Return the action that writes or deletes the agent's ConfigMap; none if `existing` matches the spec."""
     if not spec.has_agent:
-        return () if found is None else (DeleteAgentConfig(node=node.name, uid=found.uid),)
+        return () if existing is None else (DeleteAgentConfig(node=node.name, uid=existing.uid),)
     text = agent_file(spec)
-    first = bool(spec.reclaim and spec.reclaim.owner_first)
+    owner_first = bool(spec.reclaim and spec.reclaim.owner_first)
     if (
-        found is not None
-        and (found.text, found.node_uid) == (text, node.uid)
-        and found.owner_first in {None, first}
+        existing is not None
+        and (existing.text, existing.node_uid) == (text, node.uid)
+        and existing.owner_first in {None, owner_first}
     ):
         return ()
-    return (WriteAgentConfig(node=node.name, node_uid=node.uid, text=text, owner_first=first),)
+    return (WriteAgentConfig(node=node.name, node_uid=node.uid, text=text, owner_first=owner_first),)
 
 
 def _label_steps(node: NodeView, *, agent: bool, config: str | None) -> tuple[LabelNode, ...]:
@@ -90,8 +94,8 @@ def agent_condition(context: ReconcileContext) -> ConditionState | None:
         )
     if isinstance(config, Unknown):
         return ConditionState("Unknown", config.reason, config.why)
-    for step in set_up_agent(context, node):
-        what = "label and the list" if isinstance(step, LabelNode) else "ConfigMap"
+    if pending := set_up_agent(context, node):
+        what = "label and the list" if isinstance(pending[0], LabelNode) else "ConfigMap"
         text = messages.setting_up_agent(what, wanted=spec.has_agent)
         return ConditionState("False", reasons.PROVISIONING, text)
     return ConditionState("True", reasons.APPLIED, messages.AGENT_SET_UP)

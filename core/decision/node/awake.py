@@ -9,6 +9,7 @@ from fivespot.core.api.machine_status import Manner
 from fivespot.core.decision.actions import SetLabels
 from fivespot.core.decision.context import ReconcileContext
 from fivespot.core.decision.node.lease import lease_end, renewal_of
+from fivespot.core.decision.observation import NodeView
 from fivespot.core.instant import seconds
 from fivespot.core.names import AWAKE_UNTIL
 from fivespot.core.protocol import keys
@@ -27,12 +28,16 @@ def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tupl
         return (), ()
     if context.target.manner is Manner.NOW:
         return (), ()  # the owner waits for the other requests
-    value: str | None = None
-    if spec.reclaim is not None and spec.reclaim.keep_awake:
-        present = keys.AWAKE_UNTIL.on(node)
-        if (until := lease_end(present, now, context.policy)) == present:
-            return (), (renewal_of(until),) if context.policy.renew_marks else ()
-        value = str(seconds(until))
-    elif AWAKE_UNTIL not in node.labels:
-        return (), ()
-    return (SetLabels(node=node.name, uid=node.uid, labels={AWAKE_UNTIL: value}),), ()
+    if spec.reclaim is None or not spec.reclaim.keep_awake:
+        removal = _set_awake_until(node, None) if AWAKE_UNTIL in node.labels else ()
+        return removal, ()
+    present = keys.AWAKE_UNTIL.on(node)
+    wanted = lease_end(present, now, context.policy)
+    if wanted != present:
+        return _set_awake_until(node, str(seconds(wanted))), ()
+    renewals = (renewal_of(wanted),) if context.policy.renew_marks else ()
+    return (), renewals
+
+
+def _set_awake_until(node: NodeView, value: str | None) -> tuple[SetLabels, ...]:
+    return (SetLabels(node=node.name, uid=node.uid, labels={AWAKE_UNTIL: value}),)

@@ -38,13 +38,15 @@ def lifted_cordon_events(context: ReconcileContext, node: NodeView) -> tuple[Eve
     `kubectl drain` writes nothing to a cordoned Node, so an administrator may be relying on our cordon.
     """
     removal = context.status.shutdown
-    late = (
+    drain_timed_out = (
         removal is not None
         and removal.drain_deadline is not None
         and context.removal_time >= removal.drain_deadline
     )
-    lifts = late and context.keeps_host and context.paused_by is None and cordoned_by_us(context, node)
-    return (cordon_lifted(context, node),) if lifts else ()
+    lifts_cordon = (
+        drain_timed_out and context.keeps_host and context.paused_by is None and cordoned_by_us(context, node)
+    )
+    return (cordon_lifted(context, node),) if lifts_cordon else ()
 
 
 def cordon_lifted(context: ReconcileContext, node: NodeView) -> Event:

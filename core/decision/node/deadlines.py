@@ -47,11 +47,12 @@ def _with_deadlines(context: ReconcileContext, shutdown: Shutdown) -> Shutdown:
     if shutdown.deadline is not None and context.machine.spec is None:
         return shutdown  # an invalid spec must not shorten a deadline
     intent = context.machine.intent
-    whole = timedelta(seconds=intent.graceful_shutdown_timeout.seconds)
-    bounds = (started, drain_deadline(intent, started, context.removal_time), later(started, whole))
-    if bounds == (shutdown.started_at, shutdown.drain_deadline, shutdown.deadline):
+    removal_timeout = timedelta(seconds=intent.graceful_shutdown_timeout.seconds)
+    drain_end = drain_deadline(intent, started, context.removal_time)
+    removal_end = later(started, removal_timeout)
+    if (started, drain_end, removal_end) == (shutdown.started_at, shutdown.drain_deadline, shutdown.deadline):
         return shutdown
-    return attrs.evolve(shutdown, started_at=started, drain_deadline=bounds[1], deadline=bounds[2])
+    return attrs.evolve(shutdown, started_at=started, drain_deadline=drain_end, deadline=removal_end)
 
 
 def drain_deadline(intent: Intent, since: datetime | None, now: datetime) -> datetime:

@@ -40,11 +40,9 @@ def cause_of_drain(context: ReconcileContext) -> PodEndCause:
     If status records no removal, the Node is left over: it has come back without its Machine.
     """
     shutdown = context.status.shutdown
-    return (
-        PodEndCause.LEFT_OVER
-        if shutdown is None
-        else _OF_DRAIN.get(shutdown.cause or "", PodEndCause.OPERATOR)
-    )
+    if shutdown is None:
+        return PodEndCause.LEFT_OVER
+    return _OF_DRAIN.get(shutdown.cause or "", PodEndCause.OPERATOR)
 
 
 def cause_of_stop(context: ReconcileContext, node: NodeView) -> PodEndCause:
@@ -62,9 +60,11 @@ def cause_of_stop(context: ReconcileContext, node: NodeView) -> PodEndCause:
 def explained(actions: Iterable[A], cause: PodEndCause, node: NodeView, pods: Sequence[PodView]) -> list[A]:
     """Return the evictions or deletions with `why` set: the cause and the message for the pod's author."""
     text = messages.pods_ended(node.name, cause)
-    about = {pod.uid: pod for pod in pods}
+    pod_by_uid = {pod.uid: pod for pod in pods}
     return [
-        attrs.evolve(action, why=Disruption(cause=cause, message=text, about=_author(about[action.uid])))
+        attrs.evolve(
+            action, why=Disruption(cause=cause, message=text, about=_event_target(pod_by_uid[action.uid]))
+        )
         for action in actions
     ]
 
@@ -93,7 +93,7 @@ def author_event(why: Disruption) -> Event:
     return Event(reasons.PODS_DISRUPTED, why.message)
 
 
-def _author(pod: PodView) -> ObjectReference:
+def _event_target(pod: PodView) -> ObjectReference:
     """Return the object that gets the Event: the pod's controller, or the pod if it has none."""
     if (owner := pod.controller) is None:
         return ObjectReference(api_version="v1", kind="Pod", name=pod.name, uid=pod.uid)

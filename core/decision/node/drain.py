@@ -94,43 +94,50 @@ def drain_of(
     """
     leaving = [pod for pod in pods if not pod.skips_drain and (has_to_go(pod) or _is_ending(pod))]
     # On a Node whose kubelet stopped reporting, nothing ends a terminating pod.
-    waited = tuple([pod for pod in leaving if node.reachable or not pod.deleting])
-    # A grace of 0 would be a forced deletion.
-    left = max(1, int((deadline - now).total_seconds())) if deadline is not None else None
-    if not node.reachable:
-        left = 1  # a grace period would begin when the owner wakes the host
-    owners = {controller_of(pod) for pod in waited} if returning else set()
-    here = tuple([entry for entry in returning if entry.owner in owners])
-    waiting = {entry.owner for entry in here if now < entry.evicted_at}
-    due = [pod for pod in leaving if not pod.deleting and controller_of(pod) not in waiting]
+    remaining = tuple([pod for pod in leaving if node.reachable or not pod.deleting])
+    grace_limit = _grace_limit_seconds(node, deadline, now)
+    owners = {controller_of(pod) for pod in remaining} if returning else set()
+    still_returning = tuple([entry for entry in returning if entry.owner in owners])
+    owners_in_back_off = {entry.owner for entry in still_returning if now < entry.evicted_at}
+    due_pods = [pod for pod in leaving if not pod.deleting and controller_of(pod) not in owners_in_back_off]
     return Drain(
-        remaining=waited,
-        due=frozenset([pod.uid for pod in due]),
-        evictions=tuple([_eviction(pod, left) for pod in due if not pod.may_complete]),
-        blocked_by=_blocked(waited, blocked, known_blocked) if blocked or known_blocked else (),
+        remaining=remaining,
+        due=frozenset([pod.uid for pod in due_pods]),
+        evictions=tuple([_eviction(pod, grace_limit) for pod in due_pods if not pod.may_complete]),
+        blocked_by=_blocked_by_entries(remaining, blocked, known_blocked) if blocked or known_blocked else (),
         # A Node whose kubelet stopped reporting detaches no volume.
         volumes=node.volumes_attached if node.reachable else (),
-        returning=here,
+        returning=still_returning,
     )
 
 
-def _blocked(
-    waited: Sequence[PodView], blocked: Sequence[BlockedEviction], known: Sequence[str]
+def _grace_limit_seconds(node: NodeView, deadline: datetime | None, now: datetime) -> int | None:
+    """Return the longest grace period that an eviction may grant; None for no limit."""
+    if not node.reachable:
+        return 1  # a grace period would begin when the owner wakes the host
+    if deadline is None:
+        return None
+    # A grace of 0 would be a forced deletion.
+    return max(1, int((deadline - now).total_seconds()))
+
+
+def _blocked_by_entries(
+    remaining: Sequence[PodView], blocked: Sequence[BlockedEviction], stored: Sequence[str]
 ) -> tuple[str, ...]:
     """Return `namespace/name: budget` for each pod whose eviction a PodDisruptionBudget blocks.
 
-    `known` has the entries in status. They stay until their pods terminate.
+    `stored` has the entries in status. They stay until their pods terminate.
     """
-    before = {entry.partition(": ")[0]: entry for entry in known}
-    protectors = {entry.uid: entry.by for entry in blocked}
+    stored_by_pod = {entry.partition(": ")[0]: entry for entry in stored}
+    budget_by_uid = {entry.uid: entry.by for entry in blocked}
     entries = []
-    for pod in waited:
+    for pod in remaining:
         if pod.deleting or pod.may_complete:
             continue
-        if pod.uid in protectors:
-            entries.append(f"{pod.key}: {protectors[pod.uid]}")
-        elif pod.key in before:
-            entries.append(before[pod.key])
+        if pod.uid in budget_by_uid:
+            entries.append(f"{pod.key}: {budget_by_uid[pod.uid]}")
+        elif pod.key in stored_by_pod:
+            entries.append(stored_by_pod[pod.key])
     return tuple(sorted(entries))
 
 
@@ -149,11 +156,11 @@ def forced_deletions(
 
     No label exempts a pod. Pods that keep coming back are skipped during their back-off.
     """
-    waiting = {entry.owner for entry in returning if entry.times > 1 and now < entry.evicted_at}
+    owners_in_back_off = {entry.owner for entry in returning if entry.times > 1 and now < entry.evicted_at}
     return [
         forced_deletion(pod, node)
         for pod in pods
-        if has_to_go(pod) and not pod.deleting and controller_of(pod) not in waiting
+        if has_to_go(pod) and not pod.deleting and controller_of(pod) not in owners_in_back_off
     ]
 
 
@@ -175,9 +182,9 @@ def forced_deletion(pod: PodView, node: NodeView) -> DeletePod:
     replace the first one.
     """
     version = re.match(r"v?(\d{1,4})\.(\d{1,4})", node.kubelet_version)
-    understood = version is not None and (int(version[1]), int(version[2])) >= (1, 31)
+    accepts_zero_grace = version is not None and (int(version[1]), int(version[2])) >= (1, 31)
     # Every kubelet reports a version, so a Node without one runs no containers.
-    grace = 0 if understood or not node.kubelet_version else 1
+    grace = 0 if accepts_zero_grace or not node.kubelet_version else 1
     return DeletePod(namespace=pod.namespace, name=pod.name, uid=pod.uid, grace_seconds=grace)
 
 
@@ -221,23 +228,25 @@ class DrainHistory:
         A new pod whose controller has had a pod evicted counts as a return, and prolongs that controller's
         back-off. Without it, a pod that tolerates the cordon would be evicted in a tight loop.
         """
-        known = self.evicted | {self.owners.get(uid, "") for uid in evicted} - {""}
-        new = {pod.uid: controller_of(pod) for pod in pods if pod.uid not in self.owners}
-        back = known.intersection(new.values())
-        if not new and known == self.evicted:
+        newly_evicted_owners = {self.owners.get(uid, "") for uid in evicted} - {""}
+        evicted_owners = self.evicted | newly_evicted_owners
+        owners_of_new_pods = {pod.uid: controller_of(pod) for pod in pods if pod.uid not in self.owners}
+        returned_owners = evicted_owners.intersection(owners_of_new_pods.values())
+        if not owners_of_new_pods and evicted_owners == self.evicted:
             return self
-        before = {entry.owner: entry for entry in self.returning}
-        after = before | {owner: _returned(owner, before.get(owner), now) for owner in back}
+        returning = {entry.owner: entry for entry in self.returning}
+        for owner in returned_owners:
+            returning[owner] = _count_return(owner, returning.get(owner), now)
         return DrainHistory(
-            owners={**self.owners, **new},
-            evicted=known,
-            returning=tuple(after.values()),
+            owners={**self.owners, **owners_of_new_pods},
+            evicted=evicted_owners,
+            returning=tuple(returning.values()),
             volumes=self.volumes or any(pod.claims for pod in pods),
             placed=self.placed or any(pod.placed and has_to_go(pod) and not pod.skips_drain for pod in pods),
         )
 
 
-def _returned(owner: str, before: ReturningPods | None, now: datetime) -> ReturningPods:
+def _count_return(owner: str, before: ReturningPods | None, now: datetime) -> ReturningPods:
     """Count one more return of an owner's pods, and double the back-off before their next eviction."""
     times = before.times if before is not None else 0
     wait = min(FIRST_WAIT * 2 ** min(times, 10), LONGEST_WAIT)

@@ -60,20 +60,21 @@ def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) ->
     """
     obs = context.obs
     now = context.removal_time
-    holds = outlasts_deadlines(context, shutdown)
+    is_held = outlasts_deadlines(context, shutdown)
     pods: tuple[PodView, ...] = value_of(obs.pods) or ()
     drain = drain_of(
         node,
         pods,
         obs.blocked,
-        deadline=None if holds else shutdown.drain_deadline,
+        deadline=None if is_held else shutdown.drain_deadline,
         now=now,
         known_blocked=shutdown.blocked_by,
         returning=obs.returning,
     )
-    if (read := with_volumes(context, drain, node)) is None:
+    drain_with_volumes = with_volumes(context, drain, node)
+    if drain_with_volumes is None:
         return DrainStep(DrainState.VOLUMES_UNREAD, shutdown, drain)
-    drain = read
+    drain = drain_with_volumes
     empty = drain.done and node.unschedulable
     shutdown = attrs.evolve(
         shutdown,
@@ -86,7 +87,7 @@ def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) ->
         return DrainStep(DrainState.EMPTY, shutdown, drain)
     if shutdown.drain_deadline is None or now < shutdown.drain_deadline:
         return DrainStep(DrainState.DRAINING, shutdown, drain)
-    return DrainStep(DrainState.HELD if holds else DrainState.TIMED_OUT, shutdown, drain)
+    return DrainStep(DrainState.HELD if is_held else DrainState.TIMED_OUT, shutdown, drain)
 
 
 def with_volumes(context: ReconcileContext, drain: Drain, node: NodeView) -> Drain | None:
@@ -96,7 +97,9 @@ def with_volumes(context: ReconcileContext, drain: Drain, node: NodeView) -> Dra
     volumes, the VolumeAttachments decide.
     """
     obs = context.obs
-    if drain.remaining or not (node.unschedulable and node.reachable and (drain.volumes or obs.had_volumes)):
+    if drain.remaining or not node.unschedulable or not node.reachable:
+        return drain
+    if not drain.volumes and not obs.had_volumes:
         return drain
     if isinstance(obs.volumes, Present):
         return attrs.evolve(drain, volumes=obs.volumes.value)
@@ -108,7 +111,7 @@ def evictions(context: ReconcileContext, drain: Drain, node: NodeView) -> list[E
     return explained(drain.evictions, cause_of_drain(context), node, context.pods)
 
 
-def after_timeout(drain: Drain, node: NodeView) -> list[DeletePod]:
+def timeout_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
     """Return the deletions of the pods that are left when a drain times out. This frees their volumes."""
     left = [pod for pod in drain.remaining if not pod.deleting]
     return explained(map(confirmed_deletion, left), PodEndCause.DRAIN_TIMEOUT, node, left)
@@ -119,11 +122,11 @@ def overdue_deletions(drain: Drain, node: NodeView) -> list[DeletePod]:
 
     Pods that their controller keeps replacing on this Node are skipped during their back-off.
     """
-    return [each for each in after_timeout(drain, node) if each.uid in drain.due]
+    return [deletion for deletion in timeout_deletions(drain, node) if deletion.uid in drain.due]
 
 
-def evict(context: ReconcileContext, step: DrainStep, node: NodeView, between: Group | None) -> Plan:
-    """Return the plan that cordons the Node, performs the caller's actions `between`, and evicts the pods.
+def evict(context: ReconcileContext, step: DrainStep, node: NodeView, before_evictions: Group | None) -> Plan:
+    """Return the plan that cordons the Node, performs `before_evictions`, and evicts the pods.
 
     Its message says what the drain waits for. The machine is requeued at the deadlines, and soon while
     volumes are attached, because no watch reports their detachment.
@@ -139,14 +142,16 @@ def evict(context: ReconcileContext, step: DrainStep, node: NodeView, between: G
         recreated=[entry.owner for entry in drain.returning if entry.times > 1],
         volumes_unreadable=volumes.why if isinstance(volumes, Unknown) else None,
     )
-    detached = later(context.removal_time, DETACHING) if drain.volumes else None
+    read_volumes_at = later(context.removal_time, DETACHING) if drain.volumes else None
     return leaving(
         context,
         step.shutdown,
         reasons.NODE_DRAIN_TIMED_OUT if held else reasons.NODE_DRAINING,
         message,
-        *(required(*cordon(context, node)), between, best_effort(*evictions(context, drain, node))),
-        wakes=(step.shutdown.drain_deadline, forced_end(context, step.shutdown), detached),
+        required(*cordon(context, node)),
+        before_evictions,
+        best_effort(*evictions(context, drain, node)),
+        wakes=(step.shutdown.drain_deadline, forced_end(context, step.shutdown), read_volumes_at),
         events=_blocked_events(context, drain),
         remedy=messages.HELD_AFTER_TIMEOUT if held else "",
     )

@@ -32,26 +32,38 @@ def label_upkeep(
     Pods select a Node by these labels: that it is lent, when it leaves, and how many hours it stays. During a
     pause or with an invalid spec, only existing labels of hours are changed.
     """
-    end = notice.leaves_at if notice is not None else None
-    hours, wakes = _hours_left(notice, context.now) if notice and context.policy.label_hours else (None, ())
-    promised = node.labels.get(HOURS_LEFT)
-    if (
-        hours is None
-        and notice
-        and promised == str(_MOST_HOURS)
-        and stale_until(context.verdict, context.now)
-    ):
-        # Each edit of a provider makes its answer stale for a moment. That must not cost two writes a Node.
-        hours = _MOST_HOURS
+    hours, wakes = _hours_to_promise(context, node, notice)
     if context.paused_by is not None or context.machine.spec is None:
         # Nothing is kept up to date now, but the Node must not promise more than it has.
-        if hours is not None and promised is not None and promised.isdecimal():
-            hours = min(hours, int(promised))
-        lowered = {name: value for name, value in hour_labels(hours).items() if name in node.labels}
-        return _changes(node, lowered), wakes
-    # A label value cannot begin with a minus.
-    seconds = str(max(0, int(end.timestamp()))) if end is not None else None
-    return _changes(node, {LENT: LENT_VALUE, LEAVES_AT: seconds, **hour_labels(hours)}), wakes
+        return _lower_existing_hours(node, hours), wakes
+    leaves_at = None
+    if notice is not None and notice.leaves_at is not None:
+        # A label value cannot begin with a minus.
+        leaves_at = str(max(0, int(notice.leaves_at.timestamp())))
+    return _set_labels(node, {LENT: LENT_VALUE, LEAVES_AT: leaves_at, **hour_labels(hours)}), wakes
+
+
+def _hours_to_promise(
+    context: ReconcileContext, node: NodeView, notice: Notice | None
+) -> tuple[int | None, tuple[datetime, ...]]:
+    """Return the value for `hours-left`, or None for no label, and when it next decreases."""
+    if notice is None:
+        return None, ()
+    hours, wakes = _hours_left(notice, context.now) if context.policy.label_hours else (None, ())
+    promises_most_hours = node.labels.get(HOURS_LEFT) == str(_MOST_HOURS)
+    if hours is None and promises_most_hours and stale_until(context.verdict, context.now):
+        # Each edit of a provider makes its answer stale for a moment. That must not cost two writes a Node.
+        return _MOST_HOURS, wakes
+    return hours, wakes
+
+
+def _lower_existing_hours(node: NodeView, hours: int | None) -> tuple[SetLabels, ...]:
+    """Return the action that lowers the Node's labels to `hours`. It adds none, and raises none."""
+    promised = node.labels.get(HOURS_LEFT)
+    if hours is not None and promised is not None and promised.isdecimal():
+        hours = min(hours, int(promised))
+    lowered = {name: value for name, value in hour_labels(hours).items() if name in node.labels}
+    return _set_labels(node, lowered)
 
 
 def hour_labels(hours: int | None) -> Mapping[str, str | None]:
@@ -72,12 +84,12 @@ def withdraw_hours(node: NodeView | None) -> tuple[SetLabels, ...]:
 
     It is for a Node that is not cordoned yet: our cordon removes these labels itself.
     """
-    return _changes(node, NO_HOURS) if node is not None else ()
+    return _set_labels(node, NO_HOURS) if node is not None else ()
 
 
 def withdraw_labels(node: NodeView) -> tuple[SetLabels, ...]:
     """Return the action that removes the labels from a Node that stays in its cluster without 5-Spot."""
-    return _changes(node, NOT_LENT)
+    return _set_labels(node, NOT_LENT)
 
 
 def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[datetime, ...]]:
@@ -85,11 +97,16 @@ def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[dateti
     until = notice.stays_until or notice.leaves_at
     if until is None:
         return None, ()
-    hours = _hours(until - now) if notice.leaves_at else min(_hours(until - now), _MOST_HOURS)
-    return hours, (later(until, -_EARLY - hours * _HOUR),) if hours and until < NO_END else ()
+    hours = _whole_hours(until - now)
+    if notice.leaves_at is None:
+        hours = min(hours, _MOST_HOURS)
+    if hours == 0 or until >= NO_END:
+        return hours, ()
+    decreases_at = later(until, -_EARLY - hours * _HOUR)
+    return hours, (decreases_at,)
 
 
-def _hours(left: timedelta) -> int:
+def _whole_hours(left: timedelta) -> int:
     """Return the value of `hours-left` for the time `left`, rounded down.
 
     An exact number of hours also gives the next lower one, so that the label changes at the requeue.
@@ -97,7 +114,7 @@ def _hours(left: timedelta) -> int:
     return max(0, (left - _EARLY - timedelta.resolution) // _HOUR)
 
 
-def _changes(node: NodeView, wanted: Mapping[str, str | None]) -> tuple[SetLabels, ...]:
+def _set_labels(node: NodeView, wanted: Mapping[str, str | None]) -> tuple[SetLabels, ...]:
     """Return the action that gives the Node the `wanted` labels; none if it has them. None removes one."""
     changed = differing(node.labels, wanted)
     return (SetLabels(node=node.name, uid=node.uid, labels=changed),) if changed else ()

@@ -58,7 +58,7 @@ def leaving(
     )
 
 
-def not_begun(context: ReconcileContext, shutdown: Shutdown) -> Plan:
+def wait_to_begin_removal(context: ReconcileContext, shutdown: Shutdown) -> Plan:
     """Return the plan for a removal that has to wait for the end of a pause, or for a slot to drain.
 
     Its only action removes the labels that promise pods more hours on the Node.

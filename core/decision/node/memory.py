@@ -33,15 +33,21 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     The agent cannot read DaemonSets, so a shortage also ends each pod whose DaemonSet does not exist.
     """
     node = context.joined
-    if node is None or not asks_to_end_pods(node) or context.paused_by is not None or not _is_heard(context):
+    if (
+        node is None
+        or not asks_to_end_pods(node)
+        or context.paused_by is not None
+        or not _trusts_agent_reports(context)
+    ):
         return []
-    named = _heartbeat(node).pods_to_end
-    pods = [
-        pod
-        for pod in context.pods
-        if (pod.uid in named or (pod.controller and pod.controller.kind == "DaemonSet" and not pod.finished))
-        and not (pod.daemon or pod.mirror or pod.succeeded or pod.deleting)
-    ]
+    named_uids = _heartbeat(node).pods_to_end
+    pods = []
+    for pod in context.pods:
+        if pod.daemon or pod.mirror or pod.succeeded or pod.deleting:
+            continue
+        lacks_its_daemon_set = pod.controller is not None and pod.controller.kind == "DaemonSet"
+        if pod.uid in named_uids or (lacks_its_daemon_set and not pod.finished):
+            pods.append(pod)
     return explained(map(confirmed_deletion, pods), PodEndCause.MEMORY, node, pods)
 
 
@@ -50,7 +56,7 @@ def memory_taints(context: ReconcileContext) -> tuple[NodeTaint, ...]:
 
     The scheduler does not see the memory that the owner uses.
     """
-    return (_TAINT,) if _is_short(context) else ()
+    return (_TAINT,) if _is_memory_short(context) else ()
 
 
 def memory_condition(context: ReconcileContext) -> ConditionState | None:
@@ -60,7 +66,7 @@ def memory_condition(context: ReconcileContext) -> ConditionState | None:
     """
     if (node := context.joined) is None:
         return None
-    if _is_short(context):
+    if _is_memory_short(context):
         return ConditionState("False", reasons.MEMORY_SHORT, messages.memory_short(node.name))
     pressed = any(taint.key == MEMORY_PRESSURE for taint in node.taints)
     if pressed and context.keeps_host and _heartbeat(node).owner_first:
@@ -68,12 +74,16 @@ def memory_condition(context: ReconcileContext) -> ConditionState | None:
     return None
 
 
-def _is_short(context: ReconcileContext) -> bool:
+def _is_memory_short(context: ReconcileContext) -> bool:
     """Whether a live agent on the lent host reports that the owner leaves too little memory for new pods."""
-    return context.joined is not None and _heartbeat(context.joined).memory_short and _is_heard(context)
+    return (
+        context.joined is not None
+        and _heartbeat(context.joined).memory_short
+        and _trusts_agent_reports(context)
+    )
 
 
-def _is_heard(context: ReconcileContext) -> bool:
+def _trusts_agent_reports(context: ReconcileContext) -> bool:
     """Whether the agent's reports about memory count: the host is lent, and the agent is not silent.
 
     A silent agent would never withdraw a report. During a reclaim the result is False, because there is no

@@ -80,13 +80,13 @@ def memory_pressure(node: str) -> str:
 
 def agent_watching(node: str, spec: ScheduledMachineSpec) -> str:
     """Return the message of a healthy AgentReady: the programs and events that make the agent reclaim."""
-    watched = _asked(spec, "the programs of spec.killIfCommands", events_of(spec.triggers))
+    watched = _join_watched(spec, "the programs of spec.killIfCommands", events_of(spec.triggers))
     return f"the node agent on Node {node} watches for {watched}"
 
 
 def agent_starting(node: str, spec: ScheduledMachineSpec) -> str:
     """Return the message of AgentReady until a heartbeat confirms the spec's programs and triggers."""
-    fields = _asked(spec, "spec.killIfCommands", [it.path for it in spec.triggers])
+    fields = _join_watched(spec, "spec.killIfCommands", [trigger.path for trigger in spec.triggers])
     return f"waiting for the node agent on Node {node} to confirm {fields}"
 
 
@@ -103,7 +103,7 @@ def agent_not_seen(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
     `lent` says whether the host is lent now. If it is not, the missing agent may also keep the Node closed.
     """
     return (
-        f"no node agent has reported from Node {node}, so {_without_agent(spec, lent=lent)}; "
+        f"no node agent has reported from Node {node}, so {_effect_of_missing_agent(spec, lent=lent)}; "
         f"on the host, run: sudo {AGENT_PROGRAM} check, or install or upgrade the agent as in docs/agent.md"
     )
 
@@ -114,8 +114,9 @@ def agent_silent(node: str, spec: ScheduledMachineSpec, *, lent: bool) -> str:
     `lent` says whether the host is lent now. If it is not, the silent agent may also keep the Node closed.
     """
     return (
-        f"the node agent on Node {node} has stopped reporting, so {_without_agent(spec, lent=lent)}; "
-        f"on the host, run: systemctl status 5spot-reclaim-agent; {_pods_of(spec)}"
+        f"the node agent on Node {node} has stopped reporting, "
+        f"so {_effect_of_missing_agent(spec, lent=lent)}; "
+        f"on the host, run: systemctl status 5spot-reclaim-agent; {_silent_agent_advice(spec)}"
     )
 
 
@@ -158,20 +159,20 @@ def lock_not_reported(node: str) -> str:
     )
 
 
-def _asked(spec: ScheduledMachineSpec, programs: str, triggers: Sequence[str]) -> str:
+def _join_watched(spec: ScheduledMachineSpec, programs: str, triggers: Sequence[str]) -> str:
     """Join the texts of what the agent watches for: `programs` if the spec lists any, and `triggers`."""
     return " and ".join((programs, *triggers) if spec.kill_if_commands else triggers)
 
 
-def _without_agent(spec: ScheduledMachineSpec, *, lent: bool) -> str:
+def _effect_of_missing_agent(spec: ScheduledMachineSpec, *, lent: bool) -> str:
     """Return the part of a message that says what the consequences of a missing agent are."""
-    triggers = _asked(spec, "the owner's programs", events_of(spec.triggers))
+    triggers = _join_watched(spec, "the owner's programs", events_of(spec.triggers))
     waits = not lent and spec.reclaim is not None and spec.reclaim.away_for is not None
     risk = f"{triggers} may not give the host back"
     return f"the Node does not open, and {risk}" if waits else risk
 
 
-def _pods_of(spec: ScheduledMachineSpec) -> str:
+def _silent_agent_advice(spec: ScheduledMachineSpec) -> str:
     """Return the advice for an agent without a heartbeat: check its DaemonSet's pods, and perhaps its age.
 
     An older agent reports only if it has a program to match, and only during a loan.

@@ -51,24 +51,31 @@ def notice_of(context: ReconcileContext) -> Notice | None:
     target = context.target
     if spec is None or spec.notice is None or not target.up:
         return None
-    end = announced_end(context.verdict, context.status)
-    stays = context.verdict.active_until
+    leaves_at = announced_end(context.verdict, context.status)
+    stays_until = context.verdict.active_until
     if target.decider is Decider.OVERRIDE:
         if target.until is None:
             return Notice(stays_until=NO_END)
         if context.schedule.active:
-            stays = max(stays or target.until, target.until) if stays or end is None else None
-            end = max(end, target.until) if end is not None else None
+            # The machine stays until the later of the window's and the override's end.
+            if stays_until is not None:
+                stays_until = max(stays_until, target.until)
+            elif leaves_at is None:
+                stays_until = target.until
+            if leaves_at is not None:
+                leaves_at = max(leaves_at, target.until)
         elif _opens_by(context, target.until):
             # A window opens before the override ends. Only then does the provider announce its end.
             return Notice(leaves_at=target.until)
         else:
-            end = target.until
-            stays = None
-    if end is None:
-        return Notice(stays_until=stays)
-    taint_at = later(end, -timedelta(seconds=spec.notice.seconds))
-    return Notice(leaves_at=end, taint_at=taint_at, stays_until=stays if stays and stays < end else None)
+            leaves_at = target.until
+            stays_until = None
+    if leaves_at is None:
+        return Notice(stays_until=stays_until)
+    taint_at = later(leaves_at, -timedelta(seconds=spec.notice.seconds))
+    if stays_until is not None and stays_until >= leaves_at:
+        stays_until = None
+    return Notice(leaves_at=leaves_at, taint_at=taint_at, stays_until=stays_until)
 
 
 def _opens_by(context: ReconcileContext, at: datetime) -> bool:
@@ -83,7 +90,7 @@ def notice_taints(notice: Notice | None, now: datetime, kept: Sequence[Taint]) -
     A Node keeps the taint during its removal, because the drain may have to wait.
     """
     due = notice is not None and notice.taint_at is not None and now >= notice.taint_at
-    return (_TAINT,) if due or _has_taint(kept) else ()
+    return (_TAINT,) if due or _has_leaving_taint(kept) else ()
 
 
 def notice_events(
@@ -96,7 +103,7 @@ def notice_events(
     """
     if notice is None or notice.leaves_at is None:
         return ()
-    if not _has_taint(recorded) or _has_taint(context.status.applied_node_taints):
+    if not _has_leaving_taint(recorded) or _has_leaving_taint(context.status.applied_node_taints):
         return ()
     return (Event(reasons.LEAVING_SOON, messages.leaving_soon(node.name, format_instant(notice.leaves_at))),)
 
@@ -104,7 +111,8 @@ def notice_events(
 def withdraw_notice(node: NodeView) -> tuple[Action, ...]:
     """Return the action that removes the temporary taints from a Node that 5-Spot leaves."""
     recorded = applied_taints(node.annotations)
-    if _TEMPORARY.keys().isdisjoint([it.key for it in recorded] + [it.key for it in node.taints]):
+    taint_keys = {taint.key for taint in recorded} | {taint.key for taint in node.taints}
+    if taint_keys.isdisjoint(_TEMPORARY):
         return ()
     untaint = SetTaints(
         node=node.name,
@@ -115,5 +123,5 @@ def withdraw_notice(node: NodeView) -> tuple[Action, ...]:
     return (untaint,)
 
 
-def _has_taint(taints: Sequence[Taint]) -> bool:
+def _has_leaving_taint(taints: Sequence[Taint]) -> bool:
     return any(taint.key == LEAVING_TAINT for taint in taints)

@@ -25,7 +25,7 @@ from fivespot.core.decision.node.drain import (
     has_to_go,
     unstoppable_pods,
 )
-from fivespot.core.decision.observation import Failure, NodeView, PodView, ReturningPods
+from fivespot.core.decision.observation import Failure, NodeView, Observation, PodView, ReturningPods
 from fivespot.core.decision.plan import best_effort
 from fivespot.core.instant import later
 
@@ -61,9 +61,13 @@ def stop_times(context: ReconcileContext) -> list[tuple[PodView, datetime]]:
     That is now, unless the pod's controller keeps replacing it on this Node. Then a short back-off prevents a
     tight loop of deletions.
     """
-    running = [pod for pod in context.pods if has_to_go(pod) and not pod.deleting]
-    waits = [[it.evicted_at for it in back_off(context, pod, FIRST_WAIT) if it.times > 1] for pod in running]
-    return [(pod, min(ends, default=context.removal_time)) for pod, ends in zip(running, waits, strict=True)]
+    times = []
+    for pod in context.pods:
+        if has_to_go(pod) and not pod.deleting:
+            entries = back_off(context, pod, FIRST_WAIT)
+            back_off_ends = [entry.evicted_at for entry in entries if entry.times > 1]
+            times.append((pod, min(back_off_ends, default=context.removal_time)))
+    return times
 
 
 def first_seen(context: ReconcileContext, pod: PodView) -> datetime:
@@ -82,10 +86,10 @@ def back_off(context: ReconcileContext, pod: PodView, longest: timedelta) -> lis
     A controller gets an entry if it replaces its evicted pods on the same Node. The entry says when to end
     the next one.
     """
-    end = later(first_seen(context, pod), longest)
+    latest_end = later(first_seen(context, pod), longest)
     owner = controller_of(pod)
-    found = [entry for entry in context.obs.returning if entry.owner == owner]
-    return [attrs.evolve(entry, evicted_at=min(entry.evicted_at, end)) for entry in found]
+    entries = [entry for entry in context.obs.returning if entry.owner == owner]
+    return [attrs.evolve(entry, evicted_at=min(entry.evicted_at, latest_end)) for entry in entries]
 
 
 class StopState(Enum):
@@ -124,16 +128,13 @@ def stop_step(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) ->
     obs = context.obs
     now = context.removal_time
     pods = value_of(context.obs.pods)
-    if any(
-        isinstance(why, Failure | Unknown) and why.reason in CHILD_OUT_OF_REACH
-        for why in (obs.failure, obs.pods)
-    ):
+    if _is_cluster_out_of_reach(obs):
         return StopStep(StopState.OUT_OF_REACH, shutdown, record)
-    left = [pod for pod in pods or () if has_to_go(pod)]
-    empty = pods is not None and not left
-    if pods is None or not all(pod.deleting for pod in left):
-        if left and not shutdown.remaining_pods:
-            shutdown = attrs.evolve(shutdown, remaining_pods=len(left))
+    pods_to_go = [pod for pod in pods or () if has_to_go(pod)]
+    empty = pods is not None and not pods_to_go
+    if pods is None or not all(pod.deleting for pod in pods_to_go):
+        if pods_to_go and not shutdown.remaining_pods:
+            shutdown = attrs.evolve(shutdown, remaining_pods=len(pods_to_go))
     elif record.pods_deleted_at is None:
         if obs.pods_cached:
             return StopStep(StopState.UNCONFIRMED, shutdown, record)
@@ -142,10 +143,26 @@ def stop_step(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) ->
         record = attrs.evolve(record, pods_deleted_at=deleted_at, running_pods=unstoppable_pods(pods) or None)
         if deleted_at is None:
             return StopStep(StopState.NOTHING_TO_STOP, shutdown, record, empty=empty)
+    return _wait_for_kubelet(context, shutdown, record, empty=empty)
+
+
+def _is_cluster_out_of_reach(obs: Observation) -> bool:
+    """Whether the last action or the list of pods has failed for lack of access to the Node's cluster."""
+    return any(
+        isinstance(why, Failure | Unknown) and why.reason in CHILD_OUT_OF_REACH
+        for why in (obs.failure, obs.pods)
+    )
+
+
+def _wait_for_kubelet(
+    context: ReconcileContext, shutdown: Shutdown, record: Reclaim, *, empty: bool
+) -> StopStep:
+    """Return the state STOPPING while the kubelet has time to end the containers, then the state after it."""
+    now = context.removal_time
     since = record.pods_deleted_at or record.observed_at or now
     until = later(since, context.policy.pod_stop_wait)
     # Do not wait if the clock was set back: the owner needs the host.
     if since <= now < until:
         return StopStep(StopState.STOPPING, shutdown, record, until)
-    state = StopState.UNCONFIRMED if empty and obs.pods_cached else StopState.TIME_IS_UP
+    state = StopState.UNCONFIRMED if empty and context.obs.pods_cached else StopState.TIME_IS_UP
     return StopStep(state, shutdown, record, empty=empty)

@@ -46,29 +46,33 @@ def plan_taints(
     * Same key and effect, but another value that is not ours: keep it, and report a conflict.
     * Ours, unchanged and no longer wanted: remove it.
     """
-    mine = {(taint.key, taint.effect): taint.value or None for taint in applied}
-    goal = {(taint.key, taint.effect.value): taint.value or None for taint in wanted}
-    missing = goal.copy()
+    ours_before = {(taint.key, taint.effect): taint.value or None for taint in applied}
+    ours_after = {(taint.key, taint.effect.value): taint.value or None for taint in wanted}
+    missing = ours_after.copy()
     kept = []
     conflicts = []
     for taint in present:
         identity = (taint.key, taint.effect)
         value = taint.value or None
-        if identity not in mine or mine[identity] != value:
+        is_ours = identity in ours_before and ours_before[identity] == value
+        if not is_ours:
             kept.append(taint)
-            if identity in goal:
-                if goal.pop(identity) != value:
+            if identity in ours_after:
+                wanted_value = ours_after.pop(identity)
+                if wanted_value != value:
                     conflicts.append(taint)
                 missing.pop(identity, None)
-        elif identity in goal and goal[identity] == value:
+        elif identity in ours_after and ours_after[identity] == value:
             kept.append(taint)
             missing.pop(identity, None)
     added = [FoundTaint(key=key, effect=effect, value=value) for (key, effect), value in missing.items()]
     return TaintPlan(
         taints=(*kept, *added),
-        applied=tuple([Taint(key=key, effect=effect, value=value) for (key, effect), value in goal.items()]),
+        applied=tuple(
+            [Taint(key=key, effect=effect, value=value) for (key, effect), value in ours_after.items()]
+        ),
         conflicts=tuple(conflicts),
-        changed=bool(added) or len(kept) != len(present) or goal != mine,
+        changed=bool(added) or len(kept) != len(present) or ours_after != ours_before,
         wanted=len(wanted),
     )
 
@@ -76,19 +80,19 @@ def plan_taints(
 def applied_taints(annotations: Mapping[str, str]) -> tuple[Taint, ...]:
     """Return the taints that a Node's annotations record as ours; none if the record is malformed."""
     text = annotations.get(APPLIED_TAINTS)
-    return _recorded(text) if text is not None else ()
+    return _parse_applied_taints(text) if text is not None else ()
 
 
 @functools.lru_cache(maxsize=1024)
-def _recorded(text: str) -> tuple[Taint, ...]:
+def _parse_applied_taints(text: str) -> tuple[Taint, ...]:
     """Parse the annotation that lists the taints which we have set on a Node; none if it is malformed."""
     try:
-        return tuple([_taint(entry) for entry in json.loads(text)])
+        return tuple([_parse_taint(entry) for entry in json.loads(text)])
     except (ValueError, TypeError, KeyError, AttributeError, RecursionError, InvalidSpec):
         return ()
 
 
-def _taint(entry: Any) -> Taint:
+def _parse_taint(entry: Any) -> Taint:
     """Read one entry of the annotation that lists our taints. Raise ValueError without key or effect."""
     taint = decode(entry, Taint)
     if not taint.key or not taint.effect:

@@ -33,8 +33,10 @@ def with_node_that_takes_no_pods(context: ReconcileContext, plan: Plan) -> tuple
     if (node := value_of(context.node)) is None:
         return plan, None
     pressure, wake_at = _pressure_on(context, node)
-    found = pressure or plan.disturbed or _foreign_cordon(plan, node)
-    return (plan if found is plan.disturbed else attrs.evolve(plan, disturbed=found)), wake_at
+    disturbed = pressure or plan.disturbed or _foreign_cordon(plan, node)
+    if disturbed is not plan.disturbed:
+        plan = attrs.evolve(plan, disturbed=disturbed)
+    return plan, wake_at
 
 
 def _foreign_cordon(plan: Plan, node: NodeView) -> ConditionState | None:
@@ -53,10 +55,14 @@ def _pressure_on(context: ReconcileContext, node: NodeView) -> tuple[ConditionSt
     if not (node.ready and context.target.up and context.keeps_host):
         return None, None
     wake_at = None
-    for taint in (each for each in node.taints if each.key in PRESSURES):
-        if taint.key == _NO_NETWORK and (due := _network_due_at(context, node, taint)) and context.now < due:
-            wake_at = due
+    for taint in node.taints:
+        if taint.key not in PRESSURES:
             continue
+        if taint.key == _NO_NETWORK:
+            network_due_at = _network_due_at(context, node, taint)
+            if network_due_at is not None and context.now < network_due_at:
+                wake_at = network_due_at
+                continue
         text = f"Node {node.name} takes no pods: Kubernetes has given it the taint {taint.key}"
         return ConditionState("False", PRESSURES[taint.key], text), None
     return None, wake_at
@@ -70,5 +76,5 @@ def _network_due_at(context: ReconcileContext, node: NodeView, taint: FoundTaint
     Until then, the Node's `taint` network-unavailable is normal, and is not reported.
     """
     starts = (context.loan_began, node.ready_changed_at, instant_or_none(taint.time_added))
-    believed = [at for at in starts if at is not None and at - context.now <= _NETWORK_START]
-    return later(max(believed), _NETWORK_START) if believed else None
+    plausible_starts = [at for at in starts if at is not None and at - context.now <= _NETWORK_START]
+    return later(max(plausible_starts), _NETWORK_START) if plausible_starts else None

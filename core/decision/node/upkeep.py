@@ -54,34 +54,58 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     """
     if (node := context.joined) is None:
         return plan if plan.closes else attrs.evolve(plan, taints=_taints_without_node(context))
-    steps = actions_in(plan.groups)
-    if any(map(_ends_loan, steps)):
+    planned = actions_in(plan.groups)
+    if any(map(_ends_loan, planned)):
         return plan
-    awake, wakes = awake_upkeep(context)
+    awake_actions, wakes = awake_upkeep(context)
     if context.keeps_host and context.is_due_back_now:
-        return _extended(plan, awake, wakes)
+        return _with_actions(plan, awake_actions, wakes)
     recorded = applied_taints(node.annotations)
     notice = notice_of(context)
     taints = _taint_plan(context, node, notice, closes=plan.closes)
-    labelling, relabel_at = _labels(context, node, notice, closes=plan.closes)
-    actions: tuple[Action, ...] = labelling
+    labelling, relabel_at = _label_actions(context, node, notice, closes=plan.closes)
     begins_removal = plan.shutdown is not None and context.status.shutdown is None
-    if begins_removal or any(isinstance(step, ChangeNode | Cordon) for step in steps):
+    actions: tuple[Action, ...]
+    if begins_removal or any(isinstance(action, ChangeNode | Cordon) for action in planned):
         actions = ()
-    elif context.paused_by is None:
-        # Taints first, and also before the Node is Ready: the scheduler must never find it without them.
-        reopening = uncordon(context, node) if context.keeps_host and not plan.closes else ()
-        actions = (*(_set_taints(node, taints) or reopening), *labelling, *set_up_agent(context, node))
-        actions = actions or _lower_keep(context, node)
-    told = notice_events(context, notice, node, recorded) if context.keeps_host else ()
+    elif context.paused_by is not None:
+        actions = labelling
+    else:
+        actions = _node_patches(context, node, taints, labelling, closes=plan.closes)
+    events = plan.events
+    if context.keeps_host:
+        events += notice_events(context, notice, node, recorded)
+    if not plan.closes:
+        events += lifted_cordon_events(context, node)
     taint_at = (notice.taint_at,) if notice is not None and notice.taint_at is not None else ()
-    return _extended(
+    return _with_actions(
         plan,
-        (*actions, *awake),
+        (*actions, *awake_actions),
         (*wakes, *relabel_at, *taint_at),
         taints=_taints_status(context, recorded, taints),
-        events=plan.events + told + (() if plan.closes else lifted_cordon_events(context, node)),
+        events=events,
     )
+
+
+def _node_patches(
+    context: ReconcileContext,
+    node: NodeView,
+    taints: TaintPlan | None,
+    labelling: tuple[SetLabels, ...],
+    *,
+    closes: bool,
+) -> tuple[Action, ...]:
+    """Return the next actions of the upkeep of a Node that is not paused, in their order."""
+    # Taints first, and also before the Node is Ready: the scheduler must never find it without them.
+    actions: list[Action] = list(_set_taints(node, taints))
+    if not actions and context.keeps_host and not closes:
+        actions.extend(uncordon(context, node))
+    actions.extend(labelling)
+    actions.extend(set_up_agent(context, node))
+    if actions:
+        return tuple(actions)
+    # An older admission policy refuses this patch, so it waits until all other upkeep is done.
+    return _cap_kept_until(context, node)
 
 
 def lacks_taints(context: ReconcileContext, node: NodeView) -> bool:
@@ -99,7 +123,9 @@ def _ends_loan(action: Action) -> bool:
     return isinstance(action, ChangeNode) and action.step is NodeStep.RETURN
 
 
-def _extended(plan: Plan, actions: tuple[Action, ...], wakes: tuple[datetime, ...], **report: Any) -> Plan:
+def _with_actions(
+    plan: Plan, actions: tuple[Action, ...], wakes: tuple[datetime, ...], **report: Any
+) -> Plan:
     """Return the plan with more actions and requeue times. `report` sets other fields of the plan.
 
     Each action gets a best-effort group of its own, so that one failure does not stop the rest.
@@ -108,7 +134,7 @@ def _extended(plan: Plan, actions: tuple[Action, ...], wakes: tuple[datetime, ..
     return attrs.evolve(plan, groups=groups, wakes=plan.wakes + wakes, **report)
 
 
-def _labels(
+def _label_actions(
     context: ReconcileContext, node: NodeView, notice: Notice | None, *, closes: bool
 ) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
     """Return the action that updates the Node's labels, and when the next update is due.
@@ -120,22 +146,22 @@ def _labels(
     return ((), ()) if closes else label_upkeep(context, node, notice)
 
 
-def _lower_keep(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """Return the patch that lowers the Node's `kept-until` if it is more than a week ahead.
+def _cap_kept_until(context: ReconcileContext, node: NodeView) -> tuple[ChangeNode, ...]:
+    """Return the patch that shortens the Node's annotation `kept-until` to the longest allowed time, a week.
 
-    The owner's keep lasts a week at most; a later time may come from a wrong clock on the host. The context
-    has the end after that limit. An older admission policy refuses this patch, so it comes after all other
-    upkeep.
+    With `kept-until`, the owner keeps the host out. A later time may come from a wrong clock on the host.
     """
-    if (until := context.facts.need.host.kept_until) is None or until == keys.KEPT_UNTIL.on(node):
+    allowed_end = context.facts.need.host.kept_until  # the Node's value, capped at a week from now
+    if allowed_end is None or allowed_end == keys.KEPT_UNTIL.on(node):
         return ()
-    mark = {keys.KEPT_UNTIL.name: format_instant(until)}
-    version = node.resource_version
-    return (
-        ChangeNode(
-            step=NodeStep.CLAIM, node=node.name, resource_version=version, labels={}, annotations=mark
-        ),
+    patch = ChangeNode(
+        step=NodeStep.CLAIM,
+        node=node.name,
+        resource_version=node.resource_version,
+        labels={},
+        annotations={keys.KEPT_UNTIL.name: format_instant(allowed_end)},
     )
+    return (patch,)
 
 
 def _set_taints(node: NodeView, plan: TaintPlan | None) -> tuple[SetTaints, ...]:
@@ -169,12 +195,13 @@ def _taint_plan(
 
 def _harmless_in_drain(taints: tuple[NodeTaint, ...], node: NodeView) -> tuple[NodeTaint, ...]:
     """Return the taints without new NoExecute ones, which would end the pods that a drain protects."""
-    present = {(it.key, it.value or None, it.effect) for it in node.taints}
-    return tuple(
-        it
-        for it in taints
-        if it.effect is not TaintEffect.NO_EXECUTE or (it.key, it.value or None, it.effect.value) in present
-    )
+    on_node = {(taint.key, taint.value or None, taint.effect) for taint in node.taints}
+    harmless = []
+    for taint in taints:
+        is_new = (taint.key, taint.value or None, taint.effect.value) not in on_node
+        if not (is_new and taint.effect is TaintEffect.NO_EXECUTE):
+            harmless.append(taint)
+    return tuple(harmless)
 
 
 def _taints_without_node(context: ReconcileContext) -> Taints | None:

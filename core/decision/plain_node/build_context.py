@@ -12,7 +12,7 @@ from fivespot.core.decision.plain_node.closing import has_begun
 from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.owner import owner_facts
-from fivespot.core.decision.plain_node.question import unless_expired
+from fivespot.core.decision.plain_node.question import without_owner_wait_if_expired
 from fivespot.core.decision.plain_node.steps import has_taint, is_closed
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
@@ -28,7 +28,7 @@ def find_nodes(machine: MachineView, nodes: Nodes) -> tuple[Known[NodeView], Kno
 
 def recorded_node(machine: MachineView, nodes: Nodes) -> NodeView | None:
     """Return the Node of `spec.node` if it exists and the machine may touch it; else None."""
-    return _ours(machine, nodes.named(machine.intent.node_name))
+    return _node_if_permitted(machine, nodes.named(machine.intent.node_name))
 
 
 def shows_loan(machine: MachineView, node: NodeView) -> bool:
@@ -36,7 +36,7 @@ def shows_loan(machine: MachineView, node: NodeView) -> bool:
 
     The Node shows this even if status is lost, so the controller can still give its reclaim priority.
     """
-    return refusal(machine.metadata, node) is None and not _is_back(machine, node)
+    return refusal(machine.metadata, node) is None and not _is_back_with_owner(machine, node)
 
 
 def needs_pods(machine: MachineView, node: NodeView) -> bool:
@@ -44,9 +44,14 @@ def needs_pods(machine: MachineView, node: NodeView) -> bool:
 
     The controller lists and watches a Node's pods only then.
     """
-    closed = has_taint(node) or _is_back(machine, node)
-    closing = closed or machine.status.shutdown is not None or owner_waits(machine, node)
-    return (closing or asks_to_end_pods(node) or is_absent(node)) and refusal(machine.metadata, node) is None
+    is_closed_or_closing = (
+        has_taint(node)
+        or _is_back_with_owner(machine, node)
+        or machine.status.shutdown is not None
+        or owner_waits(machine, node)
+    )
+    may_have_to_end_pods = is_closed_or_closing or asks_to_end_pods(node) or is_absent(node)
+    return may_have_to_end_pods and refusal(machine.metadata, node) is None
 
 
 def is_idle(machine: MachineView, node: NodeView) -> bool:
@@ -55,7 +60,7 @@ def is_idle(machine: MachineView, node: NodeView) -> bool:
     That is so on a closed Node. A Node that is about to open counts as idle, too, which saves a list request.
     """
     opening = has_taint(node) and not node.unschedulable
-    return machine.status.shutdown is None and (opening or _is_back(machine, node))
+    return machine.status.shutdown is None and (opening or _is_back_with_owner(machine, node))
 
 
 def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
@@ -67,19 +72,21 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     obs = targets.with_kill_switch_of_host(obs, now)
     machine = obs.machine
     status = obs.machine.status
-    node = _ours(obs.machine, obs.node)
-    since = _lent_since(obs, node, now)
+    node = _node_if_permitted(obs.machine, obs.node)
+    lent_since = _lent_since(obs, node, now)
     # On a closed Node, the owner has the host. So a request starts no hold, and only ends pods.
-    request = reclaims.request_on(node) if since is not None else None
+    request = reclaims.request_on(node) if lent_since is not None else None
     requested = request if reclaims.is_awaited(machine) else None
     # Without any answer of the provider, a Node stays open only if we have opened it.
     untainted = node is not None and not has_taint(node)
-    opened = untainted and node is not None and keys.LENT_SINCE.on(node) is not None
-    begun = opened and may_lack_record(status)
-    lent = opened or (is_lent(status) and since is not None and (node is None or untainted))
-    host = owner_facts(obs, node, since, now, policy)
+    opened_by_us = untainted and node is not None and keys.LENT_SINCE.on(node) is not None
+    begun = opened_by_us and may_lack_record(status)
+    open_by_status = is_lent(status) and lent_since is not None and (node is None or untainted)
+    lent = opened_by_us or open_by_status
+    host = owner_facts(obs, node, lent_since, now, policy)
     verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=lent, host=host)
-    facts = unless_expired(facts, verdict) if since is None else facts
+    if lent_since is None:
+        facts = without_owner_wait_if_expired(facts, verdict)
     target = targets.target_of(facts)
     removal = None if target.up else status.shutdown
     draining = removal is not None and node is not None and has_begun(removal, node)
@@ -97,35 +104,35 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
         joined=node,
         request=request,
         paused_by=PAUSED_ITSELF if PAUSED in machine.metadata.annotations else None,
-        lent_since=since,
-        stripped=untainted and (since is None or draining),
+        lent_since=lent_since,
+        stripped=untainted and (lent_since is None or draining),
     )
 
 
-def _ours(machine: MachineView, found: Known[NodeView]) -> NodeView | None:
+def _node_if_permitted(machine: MachineView, found: Known[NodeView]) -> NodeView | None:
     """Return the Node if it was found and the machine may touch it; else None."""
     node = value_of(found)
     return node if node is not None and refusal(machine.metadata, node) is None else None
 
 
-def _lent_since(obs: Observation, ours: NodeView | None, now: datetime) -> datetime | None:
+def _lent_since(obs: Observation, our_node: NodeView | None, now: datetime) -> datetime | None:
     """Return when the present loan began; None if the host is not lent.
 
     A Node that is already open when we first see it counts as lent from that moment.
     """
     stored = obs.machine.status.lent_since
-    seen = value_of(obs.node)
+    observed = value_of(obs.node)
     if isinstance(obs.node, Unknown):
         return stored
-    if seen is None or _is_back(obs.machine, seen):
+    if observed is None or _is_back_with_owner(obs.machine, observed):
         return None
-    if ours is not None:
-        return keys.LENT_SINCE.on(ours) or stored or now.replace(microsecond=0)
+    if our_node is not None:
+        return keys.LENT_SINCE.on(our_node) or stored or now.replace(microsecond=0)
     # The consent was taken away during a loan. The owner still lacks the host, and must not be forgotten.
-    return stored if seen.annotations.get(CLAIMED_BY) in {None, obs.machine.metadata.key} else None
+    return stored if observed.annotations.get(CLAIMED_BY) in {None, obs.machine.metadata.key} else None
 
 
-def _is_back(machine: MachineView, node: NodeView) -> bool:
+def _is_back_with_owner(machine: MachineView, node: NodeView) -> bool:
     """Whether the host is back with its owner: the Node is closed, and its loan has ended.
 
     This stays true if another program removes our taint from a Node that we have closed.

@@ -21,15 +21,15 @@ def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason:
     urgent = pods.must_end_now(context, node)
     unwanted = pods.unwanted(context)
     may_act = urgent or context.paused_by is None
-    failed = context.stripped or any(not pod.deleting for pod in unwanted)
-    plan = keep(context, node, state, reason, message, close=failed and may_act)
-    ends, wakes = pods.next_ends(context, node, urgent=urgent) if may_act else ((), ())
+    taint_has_failed = context.stripped or any(not pod.deleting for pod in unwanted)
+    plan = keep(context, node, state, reason, message, close=taint_has_failed and may_act)
+    pod_endings, wakes = pods.next_pod_endings(context, node, urgent=urgent) if may_act else ((), ())
     if is_asked(node, context.now) and (renewal := wake_renewal(context, node)) is not None:
         wakes = [*wakes, renewal]
     disturbed = pods.condition_of(context, node)
     return attrs.evolve(
         plan,
-        groups=groups_of(*plan.groups, best_effort(*ends)),
+        groups=groups_of(*plan.groups, best_effort(*pod_endings)),
         disturbed=disturbed,
         remedy=cordon_stays(context.mark) if steps.has_our_cordon(node) else "",
         if_stalled=disturbed.message if unwanted and disturbed is not None else "",
@@ -45,15 +45,15 @@ def keep(
     The claim is the annotations that say which machine lends the Node, and since when. During a pause, only
     `has-pods` is updated. `state`, `reason` and `message` go into status.
     """
-    claim = steps.close(context, node) if close else ()
-    claim = claim or (
-        steps.claim(context, node) if context.paused_by is None else steps.annotate_pods(context, node)
-    )
+    patch = steps.close(context, node) if close else ()
+    if not patch:
+        is_paused = context.paused_by is not None
+        patch = steps.annotate_pods(context, node) if is_paused else steps.claim(context, node)
     return Plan(
         state=state,
         reason=reason,
         message=message,
-        groups=groups_of(best_effort(*claim)),
+        groups=groups_of(best_effort(*patch)),
         reclaim=reclaim_record(context),
         last_node=last_node(context, node),
     )

@@ -17,13 +17,13 @@ from fivespot.core.decision.actions import Action, Part
 from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.node.deadlines import current_removal
 from fivespot.core.decision.node.drain_step import DrainState, DrainStep, drain_step, evict, overdue_deletions
-from fivespot.core.decision.node.leaving import leaving, not_begun
+from fivespot.core.decision.node.leaving import leaving, wait_to_begin_removal
 from fivespot.core.decision.node.messages import NODE_EMPTY, drain_timed_out
 from fivespot.core.decision.node.stop_work import pod_deletions, stop_step, stop_times
 from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages, steps
 from fivespot.core.decision.plain_node.context import PlainContext
-from fivespot.core.decision.plain_node.pods import cut_short
+from fivespot.core.decision.plain_node.pods import grace_period_cuts
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
@@ -40,23 +40,23 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
     """Return the plan for the next step of giving back a lent Node that is no longer wanted."""
     shutdown = current_removal(context)
     if context.is_due_back_now:
-        return _stop(context, shutdown, node)
+        return _stop_pods_at_once(context, shutdown, node)
     if shutdown.started_at is None or context.paused_by is not None:
-        plan = not_begun(context, shutdown)
+        plan = wait_to_begin_removal(context, shutdown)
         # A claim records a loan, so a Node that was found open gets it only with its taint.
         may_claim = context.paused_by is None and LENT_SINCE in node.annotations
         claim = steps.claim(context, node) if may_claim else ()
         return attrs.evolve(plan, groups=groups_of(best_effort(*claim), *plan.groups))
-    close = steps.close(context, node)
-    if context.status.shutdown is None or (close and not has_begun(context.status.shutdown, node)):
+    closing_patch = steps.close(context, node)
+    if context.status.shutdown is None or (closing_patch and not has_begun(context.status.shutdown, node)):
         unanswered = context.target.decider is Decider.NEVER_RESOLVED
         text = messages.closing(node.name, context.verdict.message if unanswered else context.target.why)
-        return leaving(context, shutdown, reasons.GRACE_PERIOD_ACTIVE, text, required(*close))
-    if not close:
+        return leaving(context, shutdown, reasons.GRACE_PERIOD_ACTIVE, text, required(*closing_patch))
+    if not closing_patch:
         return _drain(context, shutdown, node)
     # Another program has removed our taint or cordon. It may do so again, and must not stop the drain.
     plan = _drain(context, shutdown, attrs.evolve(node, unschedulable=True))
-    return attrs.evolve(plan, groups=(best_effort(*close), *plan.groups))
+    return attrs.evolve(plan, groups=(best_effort(*closing_patch), *plan.groups))
 
 
 def has_begun(shutdown: Shutdown, node: NodeView) -> bool:
@@ -64,8 +64,8 @@ def has_begun(shutdown: Shutdown, node: NodeView) -> bool:
 
     If it has, a missing taint or cordon was removed by another program, and the drain goes on.
     """
-    signs = shutdown.remaining_pods is not None or steps.has_our_cordon(node)
-    return bool(shutdown.cordoned) or (shutdown.manner is Manner.GRACEFUL and signs)
+    shows_drain = shutdown.remaining_pods is not None or steps.has_our_cordon(node)
+    return bool(shutdown.cordoned) or (shutdown.manner is Manner.GRACEFUL and shows_drain)
 
 
 def _drain(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
@@ -75,17 +75,17 @@ def _drain(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     up.
     """
     if not isinstance(context.obs.pods, Present):
-        return _without_pods(context, shutdown, node)
+        return _wait_for_pod_list(context, shutdown, node)
     step = drain_step(context, shutdown, node)
     if step.state is DrainState.VOLUMES_UNREAD:
         return ask(Part.VOLUMES)
     if step.state is DrainState.EMPTY:
-        return _empty(context, step, node)
+        return _end_drained_loan(context, step, node)
     if step.state is DrainState.TIMED_OUT:
-        return _timed_out(context, step, node)
-    return _awaits_answer(context, step, node) or evict(
-        context, step, node, best_effort(*cut_short(context, node))
-    )
+        return _end_timed_out_drain(context, step, node)
+    if wait := _wait_for_first_answer(context, step, node):
+        return wait
+    return evict(context, step, node, before_evictions=best_effort(*grace_period_cuts(context, node)))
 
 
 def awaits_first_answer(target: Target, verdict: Verdict) -> bool:
@@ -93,7 +93,7 @@ def awaits_first_answer(target: Target, verdict: Verdict) -> bool:
     return target.decider is Decider.NEVER_RESOLVED and verdict.reason not in _NO_PROVIDER
 
 
-def _awaits_answer(context: PlainContext, step: DrainStep, node: NodeView) -> Plan | None:
+def _wait_for_first_answer(context: PlainContext, step: DrainStep, node: NodeView) -> Plan | None:
     """Return a plan that delays the evictions while a new provider may still give its first answer.
 
     A provider is often applied together with its machine. Return None if there is no reason to wait.
@@ -104,13 +104,15 @@ def _awaits_answer(context: PlainContext, step: DrainStep, node: NodeView) -> Pl
         return None
     if started is None or deadline is None:
         return None
-    if context.removal_time >= (until := later(started, min(STALE_GRACE, (deadline - started) / 2))):
+    half_of_drain = (deadline - started) / 2
+    until = later(started, min(STALE_GRACE, half_of_drain))
+    if context.removal_time >= until:
         return None
     text = messages.closing(node.name, messages.awaits_answer(context.verdict.message))
     return leaving(context, step.shutdown, reasons.GRACE_PERIOD_ACTIVE, text, wakes=(until,))
 
 
-def _without_pods(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
+def _wait_for_pod_list(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     """Return the plan that waits until the Node's pods can be listed."""
     pods = context.obs.pods
     why = pods if isinstance(pods, Unknown) else Unknown(reasons.NODE_DRAINING, "they are being listed")
@@ -118,36 +120,41 @@ def _without_pods(context: PlainContext, shutdown: Shutdown, node: NodeView) -> 
     return attrs.evolve(plan, if_stalled=shared.RUN_DOCTOR)
 
 
-def _empty(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
+def _end_drained_loan(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
     """Return the plan that ends the loan of a drained Node.
 
     If an unreachable Node has terminating pods, their grace periods are shortened first. A drain that has
     timed out keeps that reason, so that the metrics count it once.
     """
     ready = condition(context.status.conditions, reasons.READY)
-    end = required(*(cut_short(context, node) or steps.give_back(context, node, reclaim_record(context))))
+    if grace_cuts := grace_period_cuts(context, node):
+        next_actions = required(*grace_cuts)
+    else:
+        next_actions = required(*steps.give_back(context, node, reclaim_record(context)))
     if ready is not None and ready.reason == reasons.NODE_DRAIN_TIMED_OUT:
         # This drain is counted already.
         shutdown = attrs.evolve(step.shutdown, drained_at=None)
-        return leaving(context, shutdown, ready.reason, context.status.message or "", end)
-    return leaving(context, step.shutdown, reasons.NODE_DRAINED, messages.closing(node.name, NODE_EMPTY), end)
+        return leaving(context, shutdown, ready.reason, context.status.message or "", next_actions)
+    return leaving(
+        context, step.shutdown, reasons.NODE_DRAINED, messages.closing(node.name, NODE_EMPTY), next_actions
+    )
 
 
-def _timed_out(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
+def _end_timed_out_drain(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
     """Return the plan for a drain that has timed out: delete the pods that are left, then end the loan.
 
     The kubelet first gets `unmount_wait` to end the pods and to free their volumes.
     """
-    until = later(step.shutdown.drain_deadline or context.removal_time, context.policy.unmount_wait)
-    deletions = [*overdue_deletions(step.drain, node), *cut_short(context, node)]
-    is_over = not deletions and context.removal_time >= until
-    end = steps.give_back(context, node, reclaim_record(context)) if is_over else ()
+    unmounts_end = later(step.shutdown.drain_deadline or context.removal_time, context.policy.unmount_wait)
+    deletions = [*overdue_deletions(step.drain, node), *grace_period_cuts(context, node)]
+    is_over = not deletions and context.removal_time >= unmounts_end
+    giving_back = steps.give_back(context, node, reclaim_record(context)) if is_over else ()
     text = messages.closing(node.name, drain_timed_out(step.left))
-    actions = best_effort(*deletions, *end)
-    return leaving(context, step.shutdown, reasons.NODE_DRAIN_TIMED_OUT, text, actions, wakes=(until,))
+    actions = best_effort(*deletions, *giving_back)
+    return leaving(context, step.shutdown, reasons.NODE_DRAIN_TIMED_OUT, text, actions, wakes=(unmounts_end,))
 
 
-def _stop(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
+def _stop_pods_at_once(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     """Return the plan that closes the Node and deletes its pods at once, even during a pause.
 
     The pods are deleted even if the API server refuses the taint.
@@ -159,28 +166,29 @@ def _stop(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     pods = context.obs.pods
     text = context.target.why
     record = new_reclaim(context, request, node) if request is not None else reclaim_record(context)
-    until: datetime | None = None
+    kubelet_wait_ends: datetime | None = None
     if record is not None and reclaims.in_progress(record):
         step = stop_step(context, shutdown, record)
         shutdown = step.shutdown
         record = step.record
-        until = step.until
+        kubelet_wait_ends = step.until
         text = reclaim_in_progress(record.reason)
-    work: tuple[Action, ...] = (
+    stop_actions: tuple[Action, ...] = (
         *steps.close(context, node),
         *pod_deletions(context, node),
-        *cut_short(context, node),
+        *grace_period_cuts(context, node),
     )
-    stopped = not work and until is None and isinstance(pods, Present)
-    if stopped and context.obs.pods_cached:
+    all_stopped = not stop_actions and kubelet_wait_ends is None and isinstance(pods, Present)
+    if all_stopped and context.obs.pods_cached:
         return ask(Part.PODS)  # only a live list proves that no pod runs
+    actions = steps.give_back(context, node, record) if all_stopped else stop_actions
     plan = leaving(
         context,
         shutdown,
         reasons.NODE_DRAINING,
         messages.closing(node.name, text),
-        best_effort(*(steps.give_back(context, node, record) if stopped else work)),
-        wakes=(until, *(at for _, at in stop_times(context))),
+        best_effort(*actions),
+        wakes=(kubelet_wait_ends, *(at for _, at in stop_times(context))),
         events=reclaim_events(context, record) if request is not None and record is not None else (),
         reclaim=record,
     )

@@ -45,7 +45,7 @@ def refusal(machine: Metadata, node: NodeView) -> Refusal | None:
             reasons.NO_CONSENT, messages.no_consent(node.name, machine.namespace, other=bool(consent))
         )
     # Of two claims, the first stays. It no longer counts once the consent names another namespace.
-    first = node.annotations.get(names.CLAIMED_BY, "")
-    if first != machine.key and first.startswith(f"{consent}/"):
-        return Refusal(reasons.NODE_REFUSED, messages.claimed(node.name, first))
+    claimed_by = node.annotations.get(names.CLAIMED_BY, "")
+    if claimed_by != machine.key and claimed_by.startswith(f"{consent}/"):
+        return Refusal(reasons.NODE_REFUSED, messages.claimed(node.name, claimed_by))
     return None

@@ -33,17 +33,17 @@ def plan_for(context: PlainContext) -> Plan:
     """Return the plan for a plain Node, chosen by whether it is readable, ours, lent and wanted."""
     node = context.joined
     if isinstance(context.node, Unknown):
-        plan = _unreadable(context, context.node)
+        plan = _report_unreadable_node(context, context.node)
     elif node is None:
-        plan = _left_alone(context)
+        plan = _report_missing_or_refused_node(context)
     elif context.keeps_host:
         plan = keep_lent(context, node) if context.target.up else plan_closing(context, node)
     elif context.target.up:
         plan = begin_loan(context, node)
     elif context.target.decider is Decider.DELETED:
-        plan = _leave(context, node)
+        plan = _clean_up_for_deletion(context, node)
     else:
-        plan = _returned(context, keep_closed(context, node, Existence.GONE, *why_not_lent(context)))
+        plan = _with_hold(context, keep_closed(context, node, Existence.GONE, *why_not_lent(context)))
         plan = _with_silent_host(context, node, plan)
     return _with_deletion_limited(context, _with_taints_of_others(context, plan))
 
@@ -68,12 +68,12 @@ def _with_taints_of_others(context: PlainContext, plan: Plan) -> Plan:
     if (node := context.joined) is None:
         return plan
     if context.stripped:
-        found = ConditionState("False", reasons.CLOSED_TAINT_REMOVED, messages.taint_removed(node.name))
+        disturbed = ConditionState("False", reasons.CLOSED_TAINT_REMOVED, messages.taint_removed(node.name))
     elif is_out_of_service(node):
-        found = ConditionState("False", reasons.NODE_OUT_OF_SERVICE, messages.out_of_service(node.name))
+        disturbed = ConditionState("False", reasons.NODE_OUT_OF_SERVICE, messages.out_of_service(node.name))
     else:
         return plan
-    return attrs.evolve(plan, disturbed=found)
+    return attrs.evolve(plan, disturbed=disturbed)
 
 
 def _with_silent_host(context: PlainContext, node: NodeView, plan: Plan) -> Plan:
@@ -87,7 +87,7 @@ def _with_silent_host(context: PlainContext, node: NodeView, plan: Plan) -> Plan
     return attrs.evolve(plan, reason=reasons.NODE_NOT_READY, message=text)
 
 
-def _returned(context: PlainContext, plan: Plan) -> Plan:
+def _with_hold(context: PlainContext, plan: Plan) -> Plan:
     """Extend the plan for a host that is back with its owner: turn a finished reclaim into a hold.
 
     The hold lists the pods that still run.
@@ -95,8 +95,10 @@ def _returned(context: PlainContext, plan: Plan) -> Plan:
     record, events = hold_after_reclaim(context)
     running: tuple[str, ...] = ()
     if record is not None and held(record) and context.joined is not None:
-        stored = context.status.reclaim.running_pods if context.status.reclaim is not None else None
-        running = pods.survivors(context) if isinstance(context.obs.pods, Present) else stored or ()
+        if isinstance(context.obs.pods, Present):
+            running = pods.survivors(context)
+        elif context.status.reclaim is not None:
+            running = context.status.reclaim.running_pods or ()
         record = attrs.evolve(record, running_pods=running or None)
     until = record.hold_until if record is not None else None
     return attrs.evolve(
@@ -109,7 +111,7 @@ def _returned(context: PlainContext, plan: Plan) -> Plan:
     )
 
 
-def _as_stored(context: PlainContext, state: Existence | None, reason: str, message: str) -> Plan:
+def _report_only(context: PlainContext, state: Existence | None, reason: str, message: str) -> Plan:
     """Return a plan without actions. While the host may be lent, status keeps what it knows of the loan.
 
     It is for a Node that is missing, cannot be read, or may not be touched. `state` determines the phase;
@@ -128,7 +130,7 @@ def _as_stored(context: PlainContext, state: Existence | None, reason: str, mess
     )
 
 
-def _unreadable(context: PlainContext, why: Unknown) -> Plan:
+def _report_unreadable_node(context: PlainContext, unknown: Unknown) -> Plan:
     """Return the plan for a Node that cannot be read: report why, and keep the stored loan.
 
     A deleted machine loses its finalizer only if it has never had access, and so has never changed the Node.
@@ -136,49 +138,52 @@ def _unreadable(context: PlainContext, why: Unknown) -> Plan:
     name = context.machine.intent.node_name
     status = context.status
     # The first list may only be slow. The conditions report a fault in any case.
-    joins = context.target.up and why.reason == reasons.CHILD_CLUSTER_UNREACHABLE
-    state = None if status.phase is not None else Existence.JOINING if joins else Existence.FAILING
-    plan = _as_stored(context, state, why.reason, messages.node_unreadable(name, why.why))
+    may_still_join = context.target.up and unknown.reason == reasons.CHILD_CLUSTER_UNREACHABLE
+    state = None
+    if status.phase is None:
+        state = Existence.JOINING if may_still_join else Existence.FAILING
+    plan = _report_only(context, state, unknown.reason, messages.node_unreadable(name, unknown.why))
     # Status names a Node before the first change to it. Without one, nothing is left to undo.
-    untouched = status.last_node is None and why.reason in _NEVER_HAD_ACCESS
+    untouched = status.last_node is None and unknown.reason in _NEVER_HAD_ACCESS
     return attrs.evolve(
         plan,
         groups=groups_of(drop_finalizer(context) if untouched else None),
-        machine_ready=ConditionState("Unknown", why.reason, why.why),
+        machine_ready=ConditionState("Unknown", unknown.reason, unknown.why),
         remedy=messages.close_by_hand(name) if context.keeps_host and not context.target.up else "",
         if_stalled=shared.RUN_DOCTOR,
     )
 
 
-def _left_alone(context: PlainContext) -> Plan:
+def _report_missing_or_refused_node(context: PlainContext) -> Plan:
     """Return the plan for a Node that does not exist, or that the machine may not touch: report why.
 
     The message warns if the host is still lent. A deleted machine loses its finalizer, because it can clean
     up nothing.
     """
     meta = context.machine.metadata
-    seen = value_of(context.obs.node)
+    node = value_of(context.obs.node)
     missing = Refusal(reasons.NODE_NOT_FOUND, messages.not_found(context.machine.intent.node_name))
-    reason, message = (refusal(meta, seen) if seen is not None else None) or missing
-    if seen is None and not context.may_join and not meta.deleting:
-        plan = _as_stored(context, Existence.GONE, *why_not_lent(context))
+    refused = refusal(meta, node) if node is not None else None
+    reason, message = refused or missing
+    if node is None and not context.may_join and not meta.deleting:
+        plan = _report_only(context, Existence.GONE, *why_not_lent(context))
     elif context.keeps_host and meta.deleting:
         text = messages.left_open(context.machine.intent.node_name)
-        plan = _as_stored(context, Existence.FAILING, reasons.NODE_LEFT_OPEN, text)
+        plan = _report_only(context, Existence.FAILING, reasons.NODE_LEFT_OPEN, text)
     else:
         still_open = messages.STILL_OPEN if context.keeps_host else ""
-        plan = _as_stored(context, Existence.FAILING, reason, still_open + message)
+        plan = _report_only(context, Existence.FAILING, reason, still_open + message)
     plan = attrs.evolve(plan, groups=groups_of(drop_finalizer(context)), clear=True)
-    return plan if context.keeps_host else _returned(context, plan)
+    return plan if context.keeps_host else _with_hold(context, plan)
 
 
-def _leave(context: PlainContext, node: NodeView) -> Plan:
+def _clean_up_for_deletion(context: PlainContext, node: NodeView) -> Plan:
     """Return the plan for a deleted machine: wait for the pods, clean up the Node, remove the finalizer.
 
     The Node stays closed. Otherwise it would be lent for ever.
     """
     unread = isinstance(context.obs.pods, Unknown) and context.status.last_node is not None
-    if unread or pods.need_us(context, node):
+    if unread or pods.must_keep_finalizer(context, node):
         text = messages.awaits_pods(node.name)
         return keep_closed(context, node, Existence.LEAVING, reasons.NODE_DRAINING, text)
     config = value_of(context.obs.agent_config)
@@ -204,17 +209,22 @@ def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
     tells the user how to remove it.
     """
     meta = context.machine.metadata
-    drop = drop_finalizer(context)
-    if drop is None or meta.deleting_since is None or context.paused_by is not None or plan.confirm:
+    finalizer_removal = drop_finalizer(context)
+    if (
+        finalizer_removal is None
+        or meta.deleting_since is None
+        or context.paused_by is not None
+        or plan.confirm
+    ):
         return plan
-    allowed = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds)
-    due = later(meta.deleting_since, allowed + context.policy.cleanup_grace)
-    if context.now < due:
-        return attrs.evolve(plan, wakes=(*plan.wakes, due))
+    removal_timeout = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds)
+    times_out_at = later(meta.deleting_since, removal_timeout + context.policy.cleanup_grace)
+    if context.now < times_out_at:
+        return attrs.evolve(plan, wakes=(*plan.wakes, times_out_at))
     # Never while the Node may be open: nothing would close it, or answer its owner.
     if context.policy.force_finalizer_on_timeout and not context.keeps_host:
-        return attrs.evolve(plan, groups=(drop, *plan.groups))
-    if drop in plan.groups and context.obs.failure is None:
+        return attrs.evolve(plan, groups=(finalizer_removal, *plan.groups))
+    if finalizer_removal in plan.groups and context.obs.failure is None:
         return plan
     remedy = plan.remedy + shared.stuck(shared.remove_finalizers("sm", meta.namespace, meta.name))
     return attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, if_stalled="")

@@ -31,25 +31,31 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
         plan = keep_closed(context, node, Existence.JOINING, obstacle.reason, obstacle.message)
         return attrs.evolve(plan, if_stalled=obstacle.if_stalled or plan.if_stalled)
     # The scheduler must never find the Node without its other taints. With an agent, they have time.
-    waits = _has_agent(context) or lacks_taints(context, node)
+    opens_later = _has_agent(context) or lacks_taints(context, node)
     plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
-    stored = (context.status.last_node, context.status.reclaim, context.status.shutdown)
+    status = context.status
+    status_is_outdated = (
+        status.last_node != plan.last_node or status.reclaim != plan.reclaim or status.shutdown is not None
+    )
     events = (cordon_lifted(context, node),) if steps.has_our_cordon(node) else ()
-    news = events or context.obs.failure is not None or stored != (plan.last_node, plan.reclaim, None)
     # The loan removes a request from the closed Node, so its pods end first.
-    ends = pods.next_ends(context, node, urgent=True)[0] if pods.must_end_now(context, node) else ()
+    pod_endings = (
+        pods.next_pod_endings(context, node, urgent=True).actions if pods.must_end_now(context, node) else ()
+    )
     return attrs.evolve(
         plan,
-        groups=groups_of(required(*ends), required(*steps.lend(context, node, and_open=not waits))),
+        groups=groups_of(
+            required(*pod_endings), required(*steps.lend(context, node, and_open=not opens_later))
+        ),
         events=events,
         # The Node records the loan, and the next reconcile reports it.
-        write_status=bool(news),
+        write_status=bool(events) or context.obs.failure is not None or status_is_outdated,
     )
 
 
 def keep_lent(context: PlainContext, node: NodeView) -> Plan:
     """Return the plan for a wanted Node that is lent: about to open, open, or still in a drain."""
-    plan = _open(context, node) if steps.has_taint(node) else _keep_open(context, node)
+    plan = _open_when_ready(context, node) if steps.has_taint(node) else _keep_open(context, node)
     return attrs.evolve(plan, node_ref=node_reference(context, node))
 
 
@@ -72,12 +78,12 @@ def _obstacle(context: PlainContext, node: NodeView) -> Obstacle | None:
     return None if node.ready else Obstacle(reasons.NODE_NOT_READY, messages.closed_until_ready(node.name))
 
 
-def _open(context: PlainContext, node: NodeView) -> Plan:
+def _open_when_ready(context: PlainContext, node: NodeView) -> Plan:
     """Return the plan for a lent Node that still has our taint: remove the taint once nothing is awaited."""
     if (obstacle := _obstacle(context, node)) is not None:
         plan = keep(context, node, Existence.JOINING, obstacle.reason, obstacle.message)
         return attrs.evolve(plan, if_stalled=obstacle.if_stalled)
-    if (until := _scan_until(context, node)) is not None:
+    if (until := _first_heartbeat_deadline(context, node)) is not None:
         plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.scan(node.name))
         return attrs.evolve(plan, wakes=(*plan.wakes, until))
     plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
@@ -86,7 +92,7 @@ def _open(context: PlainContext, node: NodeView) -> Plan:
     return attrs.evolve(plan, groups=(required(*steps.open_(context, node)),))
 
 
-def _scan_until(context: PlainContext, node: NodeView) -> datetime | None:
+def _first_heartbeat_deadline(context: PlainContext, node: NodeView) -> datetime | None:
     """Return until when to wait for the agent's first heartbeat before opening the Node; None for no wait.
 
     Only `requireAgent` waits without a limit, and it uses a taint of its own for that.
@@ -100,11 +106,12 @@ def _scan_until(context: PlainContext, node: NodeView) -> datetime | None:
 
 def _keep_open(context: PlainContext, node: NodeView) -> Plan:
     """Return the plan for a Node that is open and wanted: keep our claim, and report whether it is Ready."""
-    reason, message = (
-        (reasons.RECONCILE_SUCCEEDED, shared.node_ready(node.name))
-        if node.ready
-        else (reasons.NODE_NOT_READY, shared.node_not_ready(node.name))
-    )
+    if node.ready:
+        reason = reasons.RECONCILE_SUCCEEDED
+        message = shared.node_ready(node.name)
+    else:
+        reason = reasons.NODE_NOT_READY
+        message = shared.node_not_ready(node.name)
     if context.paused_by is not None:
         message = f"{message}; {shared.paused(context.paused_by)}"
     plan = keep(context, node, Existence.JOINED, reason, message)

@@ -20,9 +20,9 @@ from fivespot.core.api.machine_status import Decider
 from fivespot.core.decision.knowledge import Unknown
 from fivespot.core.decision.node.agent_features import (
     announces_stop,
+    confirms_owner_detection,
     ignored_triggers,
     is_asked,
-    is_confirmed,
     is_overdue,
 )
 from fivespot.core.decision.node.lease import next_check_of
@@ -48,76 +48,84 @@ class _State(Enum):
     DRAINING = auto()
 
 
-class _Seen(NamedTuple):
+class _RuleInputs(NamedTuple):
     """The input of the rules in `_OWNER_WAITS`.
 
-    `away` is true if the agent's heartbeat replies to the present ask that the owner is away. `too_late` is
-    when a Node that is about to open stops waiting for its agent.
+    `away` is true if the agent's heartbeat replies to the present ask that the owner is away.
+    `opening_deadline` is when a Node that is about to open stops waiting for its agent.
     """
 
     obs: Observation
     node: NodeView
     now: datetime
     away: bool
-    too_late: datetime | None
+    opening_deadline: datetime | None
 
 
-def _while_closed(it: _Seen) -> bool:
+def _waits_while_closed(inputs: _RuleInputs) -> bool:
     """Whether a closed Node waits for its owner: it does until the agent reports that the owner is away."""
     # No agent can be asked on a Node that is not Ready, or during a pause. The gate reports these.
-    paused = names.PAUSED in it.obs.machine.metadata.annotations and not is_asked(it.node, it.now)
-    return it.node.ready and not paused and not (it.away and has_taint(it.node))
+    if not inputs.node.ready:
+        return False
+    if names.PAUSED in inputs.obs.machine.metadata.annotations and not is_asked(inputs.node, inputs.now):
+        return False
+    return not (inputs.away and has_taint(inputs.node))
 
 
-def _while_opening(it: _Seen) -> bool:
+def _cancels_opening(inputs: _RuleInputs) -> bool:
     """Whether an opening is called off, because the agent has not repeated in time that the owner is away.
 
-    `it.too_late` is the end of that time. Until then, a Node without a heartbeat keeps waiting. The
-    repetition is needed because the first report may be from an agent that has died since.
+    The repetition is needed because the first report may be from an agent that has died since.
     """
-    in_time = it.too_late is not None and it.now < it.too_late
-    return not (in_time and (it.away or keys.HEARTBEAT.on(it.node) is None))
+    if inputs.opening_deadline is None or inputs.now >= inputs.opening_deadline:
+        return True
+    has_reported = keys.HEARTBEAT.on(inputs.node) is not None
+    return has_reported and not inputs.away
 
 
-def _while_open(it: _Seen) -> bool:
+def _must_close(inputs: _RuleInputs) -> bool:
     """Whether an open Node must close: we did not open it, its host stops, or its agent ignores a trigger."""
     return (
-        names.LENT_SINCE not in it.node.annotations or announces_stop(it.node) or _keeps_ignoring_trigger(it)
+        names.LENT_SINCE not in inputs.node.annotations
+        or announces_stop(inputs.node)
+        or _keeps_ignoring_trigger(inputs)
     )
 
 
-def _keeps_ignoring_trigger(it: _Seen) -> bool:
+def _keeps_ignoring_trigger(inputs: _RuleInputs) -> bool:
     """Whether the agent has left a trigger of the spec unconfirmed for too long.
 
     Such an agent could miss the owner, so the open Node has to close.
     """
-    spec = it.obs.machine.spec
-    if spec is None or not (ignored := ignored_triggers(spec.triggers, it.node)):
+    spec = inputs.obs.machine.spec
+    if spec is None or not (ignored := ignored_triggers(spec.triggers, inputs.node)):
         return False
     # A restart forgets the heartbeats. That must not cancel a removal that waits for its turn.
-    removal = it.obs.machine.status.shutdown
+    removal = inputs.obs.machine.status.shutdown
     if removal is not None and removal.cause == Decider.OWNER.value:
         return True
-    beat = it.obs.heartbeat
-    return beat is not None and any(is_overdue(each, spec, it.node, beat.repeated_for) for each in ignored)
+    beat = inputs.obs.heartbeat
+    return beat is not None and any(
+        is_overdue(trigger, spec, inputs.node, beat.repeated_for) for trigger in ignored
+    )
 
 
-def _while_draining(it: _Seen) -> bool:
+def _keeps_draining(inputs: _RuleInputs) -> bool:
     """Whether the drain continues: only a fresh report that the owner is away cancels it."""
-    beat = it.obs.heartbeat
-    removal = it.obs.machine.status.shutdown
-    if not it.away or beat is None or not beat.renewed or beat.age >= _ANSWER_COUNTS:
+    beat = inputs.obs.heartbeat
+    removal = inputs.obs.machine.status.shutdown
+    if not inputs.away or beat is None or not beat.renewed or beat.age >= _ANSWER_COUNTS:
         return True
     # Only an answer after its start cancels a removal, and none starts during a pause.
-    answered_at = it.now - it.obs.clock_set_by - beat.age
+    answered_at = inputs.now - inputs.obs.clock_set_by - beat.age
     return removal is not None and (removal.started_at is None or answered_at < removal.started_at)
 
 
-_OWNER_WAITS: Final[Mapping[_State, Callable[[_Seen], bool]]] = {
-    _State.CLOSED: _while_closed,
-    _State.OPENING: _while_opening,
-    _State.OPEN: _while_open,
-    _State.DRAINING: _while_draining,
+_OWNER_WAITS: Final[Mapping[_State, Callable[[_RuleInputs], bool]]] = {
+    _State.CLOSED: _waits_while_closed,
+    _State.OPENING: _cancels_opening,
+    _State.OPEN: _must_close,
+    _State.DRAINING: _keeps_draining,
 }
 
 
@@ -138,39 +146,53 @@ def owner_facts(
     if (kept_until := _kept_until(machine, node, now)) is not None or away_for is None:
         return HostReport(kept_until, is_read=True)
     state = _state_of(machine, node, since)
-    answer = _answer(machine, node, now)
-    away = answer is not None and answer.is_away
-    too_late = None
+    reply = _valid_reply(machine, node, now)
+    away = reply is not None and reply.is_away
+    opening_deadline = None
     if state is _State.OPENING and since is not None and since <= now:
-        too_late = later(since, _ANSWER_COUNTS if away else policy.scan_wait)
+        opening_deadline = later(since, _ANSWER_COUNTS if away else policy.scan_wait)
+    check_at = _next_check(node, opening_deadline, now, policy)
+    owner_has_host = _OWNER_WAITS[state](_RuleInputs(obs, node, now, away, opening_deadline))
+    if owner_has_host:
+        why = _waiting_message(machine, node, reply, away_for.text)
+        return HostReport(waiting=why, is_read=True, check_at=check_at)
+    return HostReport(is_read=True, is_away=away and state is _State.CLOSED, check_at=check_at)
+
+
+def _next_check(
+    node: NodeView, opening_deadline: datetime | None, now: datetime, policy: Policy
+) -> datetime | None:
+    """Return the earlier of `opening_deadline` and the renewal or expiry of the Node's `wanted-until`."""
     asked_until = keys.WANTED_UNTIL.on(node)
-    check_at = min(
-        filter(None, (too_late, asked_until and next_check_of(asked_until, now, policy))), default=None
-    )
-    if not _OWNER_WAITS[state](_Seen(obs, node, now, away, too_late)):
-        return HostReport(is_read=True, is_away=away and state is _State.CLOSED, check_at=check_at)
+    if asked_until is None:
+        return opening_deadline
+    renew_at = next_check_of(asked_until, now, policy)
+    return renew_at if opening_deadline is None else min(opening_deadline, renew_at)
+
+
+def _waiting_message(machine: MachineView, node: NodeView, reply: Heartbeat | None, away_for: str) -> str:
+    """Say what the Node waits for: the confirmation of a trigger, its agent's reply, or the owner."""
     if machine.spec is not None and (ignored := ignored_triggers(machine.spec.triggers, node)):
-        text = messages.awaits_trigger(node.name, ignored[0])
-    elif answer is None or away:
-        text = messages.awaits_agent(node.name, away_for.text)
-    else:
-        unreported = answer.answer is OwnerReport.LOCK_UNREPORTED
-        text = messages.awaits_owner(node.name, away_for.text, lock_unreported=unreported)
-    return HostReport(waiting=text, is_read=True, check_at=check_at)
+        return messages.awaits_trigger(node.name, ignored[0])
+    if reply is None or reply.is_away:
+        return messages.awaits_agent(node.name, away_for)
+    lock_unreported = reply.answer is OwnerReport.LOCK_UNREPORTED
+    return messages.awaits_owner(node.name, away_for, lock_unreported=lock_unreported)
 
 
-def _state_of(machine: MachineView, node: NodeView, since: datetime | None) -> _State:
+def _state_of(machine: MachineView, node: NodeView, lent_since: datetime | None) -> _State:
     """Return whether a plain Node is closed, about to open, open, or being drained.
 
-    Each state has its own rule for when the owner has the host. `since` is when the loan began; None if the
-    host is not lent.
+    Each state has its own rule for when the owner has the host. `lent_since` is None without a loan.
     """
-    if since is None:
+    if lent_since is None:
         return _State.CLOSED
     tainted = has_taint(node)
     # A removal, the taint and our cordon: any two show a drain. One may be yet to come, or gone already.
-    signs = (machine.status.shutdown is not None, tainted, names.CORDONED_BY in node.annotations)
-    return _State.DRAINING if sum(signs) > 1 else _State.OPENING if tainted else _State.OPEN
+    signs_of_drain = (machine.status.shutdown is not None, tainted, names.CORDONED_BY in node.annotations)
+    if sum(signs_of_drain) > 1:
+        return _State.DRAINING
+    return _State.OPENING if tainted else _State.OPEN
 
 
 def _kept_until(machine: MachineView, node: NodeView, now: datetime) -> datetime | None:
@@ -187,10 +209,12 @@ def _kept_until(machine: MachineView, node: NodeView, now: datetime) -> datetime
     return later(now, LONGEST_KEEP).replace(minute=0, second=0, microsecond=0)
 
 
-def _answer(machine: MachineView, node: NodeView, now: datetime) -> Heartbeat | None:
+def _valid_reply(machine: MachineView, node: NodeView, now: datetime) -> Heartbeat | None:
     """Return the heartbeat if it is a valid reply to the present ask whether the owner is away; else None."""
     spec = machine.spec
     away_for = machine.intent.away_for
     beat = keys.HEARTBEAT.on(node)
-    current = away_for is not None and node.annotations.get(names.AWAY_FOR) == away_for.text
-    return beat if spec and beat and current and is_asked(node, now) and is_confirmed(spec, beat) else None
+    if spec is None or away_for is None or beat is None:
+        return None
+    is_ask_current = node.annotations.get(names.AWAY_FOR) == away_for.text and is_asked(node, now)
+    return beat if is_ask_current and confirms_owner_detection(spec, beat) else None

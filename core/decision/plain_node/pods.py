@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping
 from datetime import datetime
+from typing import NamedTuple
 
 import attrs
 
@@ -39,7 +40,9 @@ def unwanted(context: PlainContext) -> list[PodView]:
 
     The label that skips drains exempts a pod, except under the kill switch.
     """
-    return [attrs.evolve(pod, skips_drain=False) for pod in _to_go(context) if not _is_spared(context, pod)]
+    return [
+        attrs.evolve(pod, skips_drain=False) for pod in _pods_to_go(context) if not _is_spared(context, pod)
+    ]
 
 
 def must_end_now(context: PlainContext, node: NodeView) -> bool:
@@ -57,9 +60,10 @@ def _request_applies(context: PlainContext, node: NodeView) -> bool:
     """
     if not context.machine.intent.reclaim_enabled or request_on(node) is None:
         return False
-    if context.stripped or _invites_requests(node) or (at := node.requested_at) is None:
+    requested_at = node.requested_at
+    if context.stripped or _invites_requests(node) or requested_at is None:
         return True
-    return any(pod.arrived_at is None or pod.arrived_at <= at for pod in unwanted(context))
+    return any(pod.arrived_at is None or pod.arrived_at <= requested_at for pod in unwanted(context))
 
 
 def pod_annotations(context: PlainContext, node: NodeView) -> Mapping[str, str | None]:
@@ -70,12 +74,12 @@ def pod_annotations(context: PlainContext, node: NodeView) -> Mapping[str, str |
     """
     if not isinstance(context.obs.pods, Present):
         return {}
-    found = _closed_pods(context, node)
-    if found is ClosedPods.STOPPABLE:
+    has_pods = _has_pods_value(context, node)
+    if has_pods is ClosedPods.STOPPABLE:
         removes_request = not _request_applies(context, node)
     else:
         removes_request = _invites_requests(node)
-    return {HAS_PODS: found.value if found else None, **(NO_REQUEST if removes_request else {})}
+    return {HAS_PODS: has_pods.value if has_pods else None, **(NO_REQUEST if removes_request else {})}
 
 
 def _invites_requests(node: NodeView) -> bool:
@@ -83,7 +87,7 @@ def _invites_requests(node: NodeView) -> bool:
     return keys.HAS_PODS.on(node) is ClosedPods.STOPPABLE
 
 
-def _closed_pods(context: PlainContext, node: NodeView) -> ClosedPods | None:
+def _has_pods_value(context: PlainContext, node: NodeView) -> ClosedPods | None:
     """Return the value of `has-pods`; None without a borrower's pod.
 
     It is STOPPABLE if a reclaim request would end a pod sooner, STAYING if a pod remains that no request
@@ -92,66 +96,80 @@ def _closed_pods(context: PlainContext, node: NodeView) -> ClosedPods | None:
     # Under a hold or the kill switch, a request would end no pod sooner.
     if not context.is_due_back_now and any(not pod.deleting for pod in unwanted(context)):
         return ClosedPods.STOPPABLE if context.machine.intent.reclaim_enabled else ClosedPods.STAYING
-    pods = _to_go(context)
+    pods = _pods_to_go(context)
     if any(_is_spared(context, pod) for pod in pods):
         return ClosedPods.STAYING
     # Each pod that keeps coming back would cost two patches, so the mark stays for their back-off.
-    expected = any(it.times > 1 and context.removal_time < it.evicted_at for it in context.obs.returning)
-    return ClosedPods.ENDING if pods or (expected and HAS_PODS in node.annotations) else None
+    expects_return = any(
+        entry.times > 1 and context.removal_time < entry.evicted_at for entry in context.obs.returning
+    )
+    return ClosedPods.ENDING if pods or (expects_return and HAS_PODS in node.annotations) else None
 
 
-def cut_short(context: PlainContext, node: NodeView) -> list[DeletePod]:
+def grace_period_cuts(context: PlainContext, node: NodeView) -> list[DeletePod]:
     """Return the deletions that shorten the grace periods of terminating pods on an unreachable Node.
 
     This helps if the woken kubelet lists its pods. If it replays its watch, it keeps the first period, so
     these pods do not count as forced.
     """
-    waiting = [] if node.reachable else [pod for pod in _to_go(context) if pod.has_long_grace]
-    return [attrs.evolve(confirmed_deletion(pod), grace_seconds=CUT_GRACE) for pod in waiting]
+    if node.reachable:
+        return []
+    slow_pods = [pod for pod in _pods_to_go(context) if pod.has_long_grace]
+    return [attrs.evolve(confirmed_deletion(pod), grace_seconds=CUT_GRACE) for pod in slow_pods]
 
 
-def next_ends(
-    context: PlainContext, node: NodeView, *, urgent: bool
-) -> tuple[list[EvictPod | DeletePod], list[datetime]]:
+class PodEndings(NamedTuple):
+    """The evictions and deletions that are due now, and the times to requeue for later ones."""
+
+    actions: list[EvictPod | DeletePod]
+    wakes: list[datetime]
+
+
+def next_pod_endings(context: PlainContext, node: NodeView, *, urgent: bool) -> PodEndings:
     """Return the evictions and deletions of unwanted pods that are due now, and the times to requeue.
 
     These are the pods of a closed Node. With `urgent`, they are deleted at once. Otherwise each is evicted,
     and deleted at its own deadline.
     """
-    ends: list[EvictPod | DeletePod] = [*cut_short(context, node)]
+    actions: list[EvictPod | DeletePod] = [*grace_period_cuts(context, node)]
     pods = unwanted(context)
     now = context.removal_time
-    wakes = [_deadline(context, pod) for pod in pods]
+    wakes = [_deletion_deadline(context, pod) for pod in pods]
     if urgent:
         uids = {pod.uid for pod in pods}
-        ends += [each for each in pod_deletions(context, node) if each.uid in uids]
+        actions += [deletion for deletion in pod_deletions(context, node) if deletion.uid in uids]
         wakes += [at for pod, at in stop_times(context) if pod.uid in uids]
     else:
         for pod in pods:
-            deadline = _deadline(context, pod)
+            deadline = _deletion_deadline(context, pod)
             returning = back_off(context, pod, LONGEST_WAIT)
             drain = drain_of(node, [pod], (), deadline=deadline, now=now, returning=returning)
-            ends += overdue_deletions(drain, node) if now >= deadline else evictions(context, drain, node)
+            actions += overdue_deletions(drain, node) if now >= deadline else evictions(context, drain, node)
             wakes += [entry.evicted_at for entry in returning]
-    return ends, [later(at, context.obs.clock_set_by) for at in wakes]
+    return PodEndings(actions, [later(at, context.obs.clock_set_by) for at in wakes])
 
 
-def need_us(context: PlainContext, node: NodeView) -> bool:
+def must_keep_finalizer(context: PlainContext, node: NodeView) -> bool:
     """Whether a deleted machine must keep its finalizer, because the controller still has pods to end.
 
     Without the controller, such a pod would stay on the Node, or run longer than it may.
     """
-    hopeless = {entry.owner for entry in context.obs.returning if entry.times >= NEVER_GONE}
-    return bool(cut_short(context, node)) or any(
-        not pod.deleting or (pod.has_long_grace and context.removal_time < _deadline(context, pod))
-        for pod in unwanted(context)
-        if controller_of(pod) not in hopeless
-    )
+    if grace_period_cuts(context, node):
+        return True
+    always_returning = {entry.owner for entry in context.obs.returning if entry.times >= NEVER_GONE}
+    for pod in unwanted(context):
+        if controller_of(pod) in always_returning:
+            continue
+        if not pod.deleting:
+            return True
+        if pod.has_long_grace and context.removal_time < _deletion_deadline(context, pod):
+            return True
+    return False
 
 
 def survivors(context: PlainContext) -> tuple[str, ...]:
     """Return the pods that a hold does not end, as `namespace/name`."""
-    spared = [pod.key for pod in _to_go(context) if _is_spared(context, pod)]
+    spared = [pod.key for pod in _pods_to_go(context) if _is_spared(context, pod)]
     return (*unstoppable_pods(context.pods), *sorted(spared))[:MOST_NAMED]
 
 
@@ -162,37 +180,41 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
     """
     if not (pods := unwanted(context)):
         # Any borrower can set the label, and no reset ends these pods.
-        if spared := _to_go(context):
+        if spared := _pods_to_go(context):
             return ConditionState("True", reasons.PODS_SPARED, messages.pods_spared(node.name, spared))
         return None
     if not node.reachable:
         return ConditionState("Unknown", reasons.PODS_WAIT_FOR_HOST, messages.pods_wait(node.name, pods))
     if all(map(is_completing, pods)) and not must_end_now(context, node):
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, messages.pods_completing(node.name, pods))
-    if text := _arrived(context, node, pods):
+    if text := _arrivals_message(context, node, pods):
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, text)
     if slow := [pod for pod in pods if not pod.forced]:
         return ConditionState("False", reasons.PODS_ON_CLOSED_NODE, messages.pods_in_grace(node.name, slow))
     return ConditionState("Unknown", reasons.PODS_ENDING, messages.pods_ending(node.name, pods))
 
 
-def _arrived(context: PlainContext, node: NodeView, pods: list[PodView]) -> str:
+def _arrivals_message(context: PlainContext, node: NodeView, pods: list[PodView]) -> str:
     """Return a message about the pods that arrived in spite of our taint; empty without any.
 
     Pods of the last loan are not named: they are already terminating.
     """
     # Pods that keep coming back go by their owner, or each of them would cause a new status and an Event.
-    back = {entry.owner for entry in context.obs.returning if entry.times > 1}
-    names = {pod.uid: controller_of(pod) if controller_of(pod) in back else pod.key for pod in pods}
-    text = messages.pods_arrived(node.name, set(names.values()))
-    before = condition(context.status.conditions, reasons.NODE_UNDISTURBED)
-    if before is not None and before.message == text:
+    returning_owners = {entry.owner for entry in context.obs.returning if entry.times > 1}
+    name_by_uid = {
+        pod.uid: controller_of(pod) if controller_of(pod) in returning_owners else pod.key for pod in pods
+    }
+    text = messages.pods_arrived(node.name, set(name_by_uid.values()))
+    stored = condition(context.status.conditions, reasons.NODE_UNDISTURBED)
+    if stored is not None and stored.message == text:
         return text
-    new = {names[pod.uid] for pod in pods if not pod.deleting or controller_of(pod) in back}
-    return messages.pods_arrived(node.name, new) if new else ""
+    arrivals = {
+        name_by_uid[pod.uid] for pod in pods if not pod.deleting or controller_of(pod) in returning_owners
+    }
+    return messages.pods_arrived(node.name, arrivals) if arrivals else ""
 
 
-def _deadline(context: PlainContext, pod: PodView) -> datetime:
+def _deletion_deadline(context: PlainContext, pod: PodView) -> datetime:
     """Return when a pod on a closed Node is deleted in spite of a disruption budget or `wait-completed`.
 
     The time counts for each pod from when it was first seen.
@@ -202,7 +224,7 @@ def _deadline(context: PlainContext, pod: PodView) -> datetime:
     return drain_deadline(context.machine.intent, first_seen(context, pod), context.removal_time)
 
 
-def _to_go(context: PlainContext) -> list[PodView]:
+def _pods_to_go(context: PlainContext) -> list[PodView]:
     """Return the Node's pods that a removal has to end: all but mirror, DaemonSet and finished pods."""
     return [pod for pod in context.pods if has_to_go(pod)]
 

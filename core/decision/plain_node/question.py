@@ -20,7 +20,7 @@ from fivespot.core.protocol.heartbeat import NO_WORDS
 from fivespot.core.protocol.keys import NodeStep
 
 
-def unless_expired(facts: Facts, verdict: Verdict) -> Facts:
+def without_owner_wait_if_expired(facts: Facts, verdict: Verdict) -> Facts:
     """Return the facts of a closed Node, without the wait for the owner if the provider's answer has expired.
 
     The provider has probably died then. Status should report that, through `gate.py`, and not blame the
@@ -41,28 +41,34 @@ def owner_annotations(context: ReconcileContext, node: NodeView, step: NodeStep)
     """
     away_for = context.machine.intent.away_for
     kept_until = context.facts.need.host.kept_until
-    text = away_for.text if away_for else None
-    question = _question(context, node)
-    annotations = {names.AWAY_FOR: text, names.WANTED_UNTIL: question}
+    away_for_text = away_for.text if away_for else None
+    wanted_until = _wanted_until_value(context, node)
+    annotations = {names.AWAY_FOR: away_for_text, names.WANTED_UNTIL: wanted_until}
     if (spec := context.machine.spec) is not None:
         annotations |= spec.trigger_annotations
     if kept_until is None:
         annotations[names.KEPT_UNTIL] = None
+    if _is_heartbeat_outdated(context, node, step, away_for=away_for_text, will_ask=wanted_until is not None):
+        annotations[names.AGENT_HEARTBEAT] = None
+    return annotations
+
+
+def _is_heartbeat_outdated(
+    context: ReconcileContext, node: NodeView, step: NodeStep, *, away_for: str | None, will_ask: bool
+) -> bool:
+    """Whether the step has to remove the heartbeat: a reply counts only for its own ask."""
     beat = keys.HEARTBEAT.on(node) or NO_WORDS
-    if question is None:
-        same = not beat.confirms(AWAY_FOR) and names.WANTED_UNTIL not in node.annotations
+    if will_ask:
+        ask_changes = not is_asked(node, context.now) or away_for != node.annotations.get(names.AWAY_FOR)
     else:
-        same = is_asked(node, context.now) and text == node.annotations.get(names.AWAY_FOR)
-    # An answer counts only for its own question, and does not stay on the Node after it.
+        ask_changes = bool(beat.confirms(AWAY_FOR)) or names.WANTED_UNTIL in node.annotations
     if step is NodeStep.RETURN:
-        outdated = away_for is not None or not same
-    else:
-        may_cancel_drain = beat.is_away and context.target.decider is Decider.OWNER
-        outdated = not same and (may_cancel_drain or not context.keeps_host)
-    return {**annotations, names.AGENT_HEARTBEAT: None} if outdated else annotations
+        return ask_changes or away_for is not None
+    may_cancel_drain = beat.is_away and context.target.decider is Decider.OWNER
+    return ask_changes and (may_cancel_drain or not context.keeps_host)
 
 
-def _question(context: ReconcileContext, node: NodeView) -> str | None:
+def _wanted_until_value(context: ReconcileContext, node: NodeView) -> str | None:
     """Return the value of `wanted-until`: until when the agent has to report whether the owner is away.
 
     Return None unless that report is the only thing that can keep the Node closed. The time limit stops the
@@ -72,7 +78,8 @@ def _question(context: ReconcileContext, node: NodeView) -> str | None:
     hold = context.facts.need.reclaim
     if context.machine.intent.away_for is None or facts.need.keeping or not offer_of(facts).up:
         return None
-    if (hold is not None and hold.ends.absence is None) or _has_expired(facts, context.verdict):
+    hold_outlasts_absence = hold is not None and hold.ends.absence is None
+    if hold_outlasts_absence or _has_expired(facts, context.verdict):
         return None
     if (end := _end_of_offer(facts, context.verdict)) is not None and context.now < end:
         return format_instant(end)

@@ -41,7 +41,7 @@ def has_taint(node: NodeView) -> bool:
 
 def is_closed(node: NodeView) -> bool:
     """Whether the host is its owner's: the Node has our taint, and no loan is recorded on it."""
-    return node_metadata.is_closed([(it.key, it.effect) for it in node.taints], node.annotations)
+    return node_metadata.is_closed([(taint.key, taint.effect) for taint in node.taints], node.annotations)
 
 
 def has_our_cordon(node: NodeView) -> bool:
@@ -54,7 +54,7 @@ def claim(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
 
     The patches of the other steps record this, too.
     """
-    return _change(context, node, NodeStep.CLAIM)
+    return _patch_with_claim(context, node, NodeStep.CLAIM)
 
 
 def annotate_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
@@ -82,7 +82,7 @@ def lend(context: PlainContext, node: NodeView, *, and_open: bool) -> tuple[Chan
     scan of the host.
     """
     since = format_instant(context.now.replace(microsecond=0))
-    return _change(
+    return _patch_with_claim(
         context,
         node,
         NodeStep.LEND,
@@ -94,12 +94,12 @@ def lend(context: PlainContext, node: NodeView, *, and_open: bool) -> tuple[Chan
 
 def open_(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Remove our taint, and the cordon of a drain that is no longer wanted."""
-    return _change(context, node, NodeStep.OPEN, taints=_without_taint(node))
+    return _patch_with_claim(context, node, NodeStep.OPEN, taints=_without_taint(node))
 
 
 def close(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Set our taint, and cordon the Node. A cordon that is there may be a user's, and stays."""
-    return _change(context, node, NodeStep.CLOSE, taints=_with_taint(node), labels=NO_HOURS)
+    return _patch_with_claim(context, node, NodeStep.CLOSE, taints=_with_taint(node), labels=NO_HOURS)
 
 
 def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> tuple[ChangeNode, ...]:
@@ -112,7 +112,7 @@ def give_back(context: PlainContext, node: NodeView, record: Reclaim | None) -> 
         **removed_by(NodeStep.RETURN, KeyLocation.ANNOTATION),
         names.RECLAIM_HOLD: copy_for_host(context, record),
     }
-    return _change(context, node, NodeStep.RETURN, labels=NOT_LENT, annotations=ended)
+    return _patch_with_claim(context, node, NodeStep.RETURN, labels=NOT_LENT, annotations=ended)
 
 
 def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
@@ -121,7 +121,7 @@ def leave(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     The taint that keeps the Node closed stays, and so does the copy of a hold.
     """
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION)
-    return _change(
+    return _patch_with_claim(
         context,
         node,
         NodeStep.LEAVE,
@@ -148,7 +148,7 @@ def _without_taint(node: NodeView) -> tuple[FoundTaint, ...]:
     return tuple([taint for taint in node.taints if not _is_our_taint(taint)])
 
 
-def _cordoned(context: PlainContext, node: NodeView, step: NodeStep) -> bool | None:
+def _cordon_change(context: PlainContext, node: NodeView, step: NodeStep) -> bool | None:
     """Return True if the step sets our cordon, False if it lifts it, and None if it does neither.
 
     If our cordon stayed while the Node is closed, it would hide an administrator's cordon. So it stays only
@@ -156,12 +156,12 @@ def _cordoned(context: PlainContext, node: NodeView, step: NodeStep) -> bool | N
     """
     if step is NodeStep.CLOSE:
         return None if node.unschedulable else True
-    needed = context.obs.had_placed or not has_taint(node)
-    stays = step is NodeStep.CLAIM or (step is NodeStep.RETURN and needed)
-    return False if has_our_cordon(node) and not stays else None
+    taint_is_not_enough = context.obs.had_placed or not has_taint(node)
+    cordon_stays = step is NodeStep.CLAIM or (step is NodeStep.RETURN and taint_is_not_enough)
+    return False if has_our_cordon(node) and not cordon_stays else None
 
 
-def _change(
+def _patch_with_claim(
     context: PlainContext,
     node: NodeView,
     step: NodeStep,
@@ -172,29 +172,15 @@ def _change(
 ) -> tuple[ChangeNode, ...]:
     """Return the patch that gives the Node these values and the claim; none if it has them all.
 
-    Every step of a plain Node goes through here, so that each is one atomic patch. The claim is the
-    annotations that say which machine lends the Node and since when, and what its agent has to know. The
-    patch also sets or lifts our cordon, as `step` requires. `taints` None keeps the Node's taints.
+    Every step of a plain Node goes through here, so that each is one atomic patch. The patch also sets or
+    lifts our cordon, as `step` requires. `taints` None keeps the Node's taints.
     """
     # Desks that sleep would otherwise look like an outage of the network, and stop the failover of servers.
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION, OUR_EXCLUSION)
-    since = format_instant(context.lent_since) if context.lent_since is not None else None
-    cordoned = _cordoned(context, node, step)
+    cordoned = _cordon_change(context, node, step)
     # If a person has lifted our cordon, the mark goes, so that it claims no later one.
-    marked = has_our_cordon(node) if cordoned is None else cordoned
-    closed_after = step is NodeStep.RETURN or not (context.keeps_host or step is NodeStep.LEND)
-    of_owner = owner_annotations(context, node, step)
-    waits = closed_after and of_owner[names.WANTED_UNTIL] is not None
-    claimed = {
-        **of_owner,
-        **(pod_annotations(context, node) if closed_after else {}),
-        names.WAKE_AT: wake_at_value(context, node, waits=waits),
-        names.RECHECK_AT: recheck_at_value(context),
-        names.CLAIMED_BY: context.mark,
-        names.LENT_SINCE: since,
-        names.CORDONED_BY: context.mark if marked else None,
-        names.RECLAIM_HOLD: None if context.keeps_host else copy_for_host(context, reclaim_record(context)),
-    }
+    has_cordon_after = has_our_cordon(node) if cordoned is None else cordoned
+    claimed = _claim_annotations(context, node, step, has_cordon_after=has_cordon_after)
     change = ChangeNode(
         step=step,
         node=node.name,
@@ -206,3 +192,23 @@ def _change(
     )
     changes = change.taints is not None or cordoned is not None or change.labels or change.annotations
     return (change,) if changes else ()
+
+
+def _claim_annotations(
+    context: PlainContext, node: NodeView, step: NodeStep, *, has_cordon_after: bool
+) -> _Texts:
+    """Return the annotations that say which machine lends the Node since when, and what its agent needs."""
+    is_lent_after = step is NodeStep.LEND or (context.keeps_host and step is not NodeStep.RETURN)
+    about_owner = owner_annotations(context, node, step)
+    about_pods = {} if is_lent_after else pod_annotations(context, node)
+    waits_for_owner = not is_lent_after and about_owner[names.WANTED_UNTIL] is not None
+    return {
+        **about_owner,
+        **about_pods,
+        names.WAKE_AT: wake_at_value(context, node, waits_for_owner=waits_for_owner),
+        names.RECHECK_AT: recheck_at_value(context),
+        names.CLAIMED_BY: context.mark,
+        names.LENT_SINCE: format_instant(context.lent_since) if context.lent_since is not None else None,
+        names.CORDONED_BY: context.mark if has_cordon_after else None,
+        names.RECLAIM_HOLD: None if context.keeps_host else copy_for_host(context, reclaim_record(context)),
+    }

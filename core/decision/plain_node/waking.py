@@ -14,21 +14,23 @@ from fivespot.core.protocol import keys
 from fivespot.core.protocol.node_metadata import LEASE
 
 
-def wake_at_value(context: ReconcileContext, node: NodeView, *, waits: bool) -> str | None:
+def wake_at_value(context: ReconcileContext, node: NodeView, *, waits_for_owner: bool) -> str | None:
     """Return the value of `wake-at`: the earliest start of the next loan; None if that is unknown.
 
-    A time in the past stays as it is, unless `waits` is true: the Node is closed after this patch, and waits
-    for its owner to leave. Then the time is renewed when that is due.
+    A time in the past stays as it is, unless `waits_for_owner` is true: the Node is closed after this patch,
+    and waits for its owner to leave. Then the time is renewed when that is due.
 
     With `spec.reclaim.wakeUp`, the agent reads this annotation, and wakes its sleeping host then.
     """
     if not _wakes_up(context):
         return None
     now = context.now
-    if (start := _earliest_loan(context, announced_start(context.verdict, context.status))) is None:
+    start = _earliest_loan(context, announced_start(context.verdict, context.status))
+    if start is None:
         return None
-    if start <= now and (present := keys.WAKE_AT.on(node)) is not None and present <= now:
-        renewal = wake_renewal(context, node) if waits else None
+    present = keys.WAKE_AT.on(node)
+    if start <= now and present is not None and present <= now:
+        renewal = wake_renewal(context, node) if waits_for_owner else None
         if renewal is None or now < renewal:
             return node.annotations[WAKE_AT]
     return format_instant(start.replace(microsecond=0))
@@ -84,15 +86,17 @@ def _earliest_loan(context: ReconcileContext, opens: datetime | None) -> datetim
     facts = context.facts
     now = context.now
     hold = facts.need.reclaim
-    waits = (
-        *_waits_of_offer(facts, opens),
+    ends_of_obstacles = (
+        *_ends_of_schedule_and_override(facts, opens),
         now if hold is None else _end_of_hold(hold.ends, opens, now),
         facts.need.host.kept_until or now,
     )
-    return None if None in waits else max(filter(None, waits))
+    if None in ends_of_obstacles:
+        return None  # one of the ends is unknown
+    return max(end for end in ends_of_obstacles if end is not None)
 
 
-def _waits_of_offer(facts: Facts, opens: datetime | None) -> tuple[datetime | None, ...]:
+def _ends_of_schedule_and_override(facts: Facts, opens: datetime | None) -> tuple[datetime | None, ...]:
     """Return when each rule ends that keeps the machine out, apart from the owner. None is an unknown end.
 
     These rules are the schedule, whose next window begins at `opens`, and a stronger one such as an override.
@@ -101,8 +105,8 @@ def _waits_of_offer(facts: Facts, opens: datetime | None) -> tuple[datetime | No
     offer = offer_of(facts)
     if offer.up:
         return ()
-    schedule = () if facts.schedule.active else (opens,)
-    return schedule if offer.decider is facts.schedule.decider else (*schedule, offer.until)
+    schedule_end = () if facts.schedule.active else (opens,)
+    return schedule_end if offer.decider is facts.schedule.decider else (*schedule_end, offer.until)
 
 
 def _end_of_hold(ends: Ends, opens: datetime | None, now: datetime) -> datetime | None:

@@ -36,14 +36,16 @@ def annotate(capi: CapiMachineView, *keys: str) -> Group | None:
     return best_effort(AnnotateMachine(target=reference(capi), annotations=missing)) if missing else None
 
 
-def without_drain(context: CapiContext, capi: CapiMachineView) -> Group | None:
+def annotate_to_skip_drain(context: CapiContext, capi: CapiMachineView) -> Group | None:
     """Return the group that annotates the Machine, so that Cluster API neither drains nor replaces it.
 
     The wait for volumes to detach is skipped, too, unless `unmounts_until` needs it. Return None if the
     Machine has these annotations already.
     """
-    waits = unmounts_until(context, capi) is not None
-    return annotate(capi, *(key for key in REMOVAL_ANNOTATIONS if not waits or key != EXCLUDE_VOLUME_DETACH))
+    keys = list(REMOVAL_ANNOTATIONS)
+    if unmounts_until(context, capi) is not None:
+        keys.remove(EXCLUDE_VOLUME_DETACH)
+    return annotate(capi, *keys)
 
 
 def unmounts_until(context: CapiContext, capi: CapiMachineView) -> datetime | None:
@@ -54,7 +56,9 @@ def unmounts_until(context: CapiContext, capi: CapiMachineView) -> datetime | No
     """
     node = value_of(context.node)
     shutdown = context.status.shutdown
-    if node is None or not node.reachable or not node.volumes_attached or (shutdown and shutdown.drained_at):
+    if node is None or not node.reachable or not node.volumes_attached:
+        return None
+    if shutdown and shutdown.drained_at:
         return None
     since = capi.metadata.deleting_since or context.now
     until = later(since, context.policy.unmount_wait)
@@ -70,13 +74,15 @@ def with_unmounts_limited(context: CapiContext, plan: Plan) -> Plan:
     capi = value_of(context.capi)
     if capi is None or not capi.metadata.deleting or context.paused_by is not None:
         return plan
-    annotating = annotate(capi, EXCLUDE_VOLUME_DETACH)
-    undrained = capi.metadata.annotations.get(EXCLUDE_NODE_DRAINING) == FIELD_MANAGER
-    if annotating is None or not undrained or isinstance(context.node, Absent):
+    skip_volume_wait = annotate(capi, EXCLUDE_VOLUME_DETACH)
+    we_skip_drain = capi.metadata.annotations.get(EXCLUDE_NODE_DRAINING) == FIELD_MANAGER
+    if skip_volume_wait is None or not we_skip_drain or isinstance(context.node, Absent):
         return plan
     if (until := unmounts_until(context, capi)) is not None:
         return attrs.evolve(plan, wakes=(*plan.wakes, until))
-    return plan if annotating in plan.groups else attrs.evolve(plan, groups=(annotating, *plan.groups))
+    if skip_volume_wait in plan.groups:
+        return plan
+    return attrs.evolve(plan, groups=(skip_volume_wait, *plan.groups))
 
 
 def delete_machine(
@@ -97,7 +103,9 @@ def delete_machine(
     delete = required(Delete(role=Role.MACHINE, target=reference(capi)))
     text = messages.deleting_machine(capi.metadata.name, why)
     # The stored status does not show a drain that has ended just now.
-    annotating = annotate(capi, *REMOVAL_ANNOTATIONS) if shutdown.drained_at else without_drain(context, capi)
+    annotating = (
+        annotate(capi, *REMOVAL_ANNOTATIONS) if shutdown.drained_at else annotate_to_skip_drain(context, capi)
+    )
     plan = leaving(context, shutdown, reason, text, annotating, delete, after)
     failure = context.obs.failure
     refused = failure is not None and failure.kind is StepKind.DELETE_MACHINE
@@ -115,28 +123,30 @@ def unreadable(context: CapiContext, shutdown: Shutdown, unknown: Unknown) -> Pl
     return overdue(context, plan, shutdown.deadline, unknown)
 
 
-def until_gone(context: CapiContext, shutdown: Shutdown) -> Plan:
+def wait_until_gone(context: CapiContext, shutdown: Shutdown) -> Plan:
     """Wait for the deletion of the Machine. Then delete what Cluster API left, in its order.
 
     Once nothing is left, return the plan that ends the removal.
     """
     capi = value_of(context.capi)
     if capi is not None:
-        wake = best_effort(*unpause(context, capi))
-        plan = _waiting_for(context, shutdown, f"Machine {capi.metadata.name}", wake)
+        unpausing = best_effort(*unpause(context, capi))
+        plan = _waiting_for(context, shutdown, f"Machine {capi.metadata.name}", unpausing)
         until = unmounts_until(context, capi)
         if until is None or EXCLUDE_VOLUME_DETACH in capi.metadata.annotations:
             return plan
         return attrs.evolve(
             plan, message=f"{plan.message}; {messages.UNMOUNTING}", wakes=(*plan.wakes, until)
         )
-    hands_off = context.paused_by is not None and shutdown.manner is Manner.GRACEFUL
-    left = remains(context, lambda _role, _view: True, hands_off=hands_off)
-    if left is None:
+    must_not_delete = context.paused_by is not None and shutdown.manner is Manner.GRACEFUL
+    leftover = remains(context, lambda _role, _view: True, hands_off=must_not_delete)
+    if leftover is None:
         return finish(context)
-    if left.unknown is not None:
-        return unreadable(context, shutdown, left.unknown)
-    return ask(*left.confirm) if left.confirm else _waiting_for(context, shutdown, left.what, *left.groups)
+    if leftover.unknown is not None:
+        return unreadable(context, shutdown, leftover.unknown)
+    if leftover.confirm:
+        return ask(*leftover.confirm)
+    return _waiting_for(context, shutdown, leftover.what, *leftover.groups)
 
 
 def _waiting_for(context: CapiContext, shutdown: Shutdown, what: str, *groups: Group) -> Plan:
@@ -164,20 +174,23 @@ def overdue(
             the finalizer is removed only if the kind is not served, and not if the object may be readable in
             a moment.
     """
-    due = later(deadline, context.policy.cleanup_grace) if deadline is not None else None
-    late = due is not None and context.removal_time >= due
-    unserved = unknown is not None and not unknown.served
-    if late:
+    times_out_at = None if deadline is None else later(deadline, context.policy.cleanup_grace)
+    is_late = times_out_at is not None and context.removal_time >= times_out_at
+    kind_is_unserved = unknown is not None and not unknown.served
+    if is_late:
         remedy = f". {plan.if_stalled}" if plan.if_stalled else ""
         plan = attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, if_stalled="")
-    elif due is not None:
-        plan = attrs.evolve(plan, wakes=(*plan.wakes, later(due, context.obs.clock_set_by)), if_stalled="")
-    drop = drop_finalizer(context)
-    if drop is None or context.paused_by is not None or not (late or unserved):
+    elif times_out_at is not None:
+        plan = attrs.evolve(
+            plan, wakes=(*plan.wakes, later(times_out_at, context.obs.clock_set_by)), if_stalled=""
+        )
+    finalizer_removal = drop_finalizer(context)
+    if finalizer_removal is None or context.paused_by is not None or not (is_late or kind_is_unserved):
         return plan
-    if late and context.policy.force_finalizer_on_timeout and (unknown is None or unserved):
+    may_be_readable_soon = unknown is not None and unknown.served
+    if is_late and context.policy.force_finalizer_on_timeout and not may_be_readable_soon:
         # First, because the API server may refuse the other actions again.
-        return attrs.evolve(plan, groups=(drop, *plan.groups))
+        return attrs.evolve(plan, groups=(finalizer_removal, *plan.groups))
     meta = context.machine.metadata
     command = shared.remove_finalizers("sm", meta.namespace, meta.name)
     return attrs.evolve(plan, remedy=shared.stuck(command) + plan.remedy)

@@ -14,10 +14,10 @@ from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.common import (
     annotate,
+    annotate_to_skip_drain,
     delete_machine,
     unreadable,
-    until_gone,
-    without_drain,
+    wait_until_gone,
 )
 from fivespot.core.decision.cluster_api.machine_annotations import REMOVAL_ANNOTATIONS
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
@@ -36,25 +36,28 @@ def urgent(context: CapiContext, shutdown: Shutdown) -> Plan:
     The cause is already stored, in status or as the kill switch in the spec.
     """
     if isinstance(context.capi, Absent):
-        return until_gone(context, shutdown)
+        return wait_until_gone(context, shutdown)
     record = context.status.reclaim
     capi = value_of(context.capi)
     node = value_of(context.node)
     if record is not None and reclaims.in_progress(record) and not context.machine.intent.kill_switch:
-        return _reclaim(context, shutdown, record)
+        return _stop_pods_then_delete(context, shutdown, record)
     # Cluster API does nothing during a pause, and drains a Machine that was deleted without our annotations.
     # While it waits for volumes, only the end of the pods lets it go on.
-    drains = capi is not None and capi.metadata.deleting and annotate(capi, *REMOVAL_ANNOTATIONS) is not None
-    stop = stop_work(context, node) if node is not None and (context.paused_by or drains) else None
-    return _delete(context, shutdown, context.target.why, stop)
+    cluster_api_drains = (
+        capi is not None and capi.metadata.deleting and annotate(capi, *REMOVAL_ANNOTATIONS) is not None
+    )
+    if node is not None and (context.paused_by or cluster_api_drains):
+        return _delete_at_once(context, shutdown, context.target.why, stop_pods=stop_work(context, node))
+    return _delete_at_once(context, shutdown, context.target.why)
 
 
-def _reclaim(context: CapiContext, shutdown: Shutdown, record: Reclaim) -> Plan:
+def _stop_pods_then_delete(context: CapiContext, shutdown: Shutdown, record: Reclaim) -> Plan:
     """Delete the pods on the host, wait for their end, then let Cluster API stop the host."""
     node = value_of(context.node)
     step = stop_step(context, shutdown, record)
     if node is None or step.state is StopState.OUT_OF_REACH:
-        return _delete(context, shutdown, messages.NODE_OUT_OF_REACH)
+        return _delete_at_once(context, shutdown, messages.NODE_OUT_OF_REACH)
     if step.state is StopState.UNCONFIRMED:
         return ask(Part.PODS)
     if step.state is StopState.STOPPING:
@@ -63,34 +66,35 @@ def _reclaim(context: CapiContext, shutdown: Shutdown, record: Reclaim) -> Plan:
         return leaving(context, step.shutdown, "", text, stop, wakes=(step.until,), reclaim=step.record)
     why = messages.NO_PODS_TO_STOP if step.state is StopState.NOTHING_TO_STOP else messages.OWNER_WANTS_HOST
     if step.empty and not node.volumes_attached:
-        return attrs.evolve(_delete(context, step.shutdown, why, empty=node), reclaim=step.record)
-    return attrs.evolve(_delete(context, step.shutdown, why, stop_work(context, node)), reclaim=step.record)
+        plan = _delete_at_once(context, step.shutdown, why, empty_node=node)
+    else:
+        plan = _delete_at_once(context, step.shutdown, why, stop_pods=stop_work(context, node))
+    return attrs.evolve(plan, reclaim=step.record)
 
 
-def _delete(
+def _delete_at_once(
     context: CapiContext,
     shutdown: Shutdown,
     why: str,
-    stop: Group | None = None,
-    empty: NodeView | None = None,
+    stop_pods: Group | None = None,
+    empty_node: NodeView | None = None,
 ) -> Plan:
     """Return the plan that deletes the Machine at once. If it cannot be read, use its uid from status.
 
-    After that, the plan deletes the Node `empty` if one is given. Otherwise it performs `stop`, the actions
-    that stop the pods.
+    After that, the plan deletes `empty_node` if one is given, and otherwise performs `stop_pods`.
     """
-    after = best_effort(DeleteNode(node=empty.name, uid=empty.uid)) if empty else stop
+    after = best_effort(DeleteNode(node=empty_node.name, uid=empty_node.uid)) if empty_node else stop_pods
     if context.running is not None:
         return delete_machine(context, shutdown, context.running, why, "", after)
     if isinstance(context.capi, Present):
-        plan = until_gone(context, shutdown)
+        plan = wait_until_gone(context, shutdown)
         return attrs.evolve(
-            plan, groups=groups_of(without_drain(context, context.capi.value), after, *plan.groups)
+            plan, groups=groups_of(annotate_to_skip_drain(context, context.capi.value), after, *plan.groups)
         )
     recorded = context.status.machine_ref
     if recorded is None or not recorded.uid:
         plan = unreadable(context, shutdown, context.unknown or Unknown(reasons.MACHINE_MISSING))
-        return attrs.evolve(plan, groups=groups_of(*plan.groups, stop))
+        return attrs.evolve(plan, groups=groups_of(*plan.groups, stop_pods))
     # Do not use the name and kind in status: a user who may write status could make us delete any object.
     name = context.machine.metadata.name
     version = f"{CAPI_GROUP}/{context.obs.capi_version}"

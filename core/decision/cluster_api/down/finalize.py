@@ -12,7 +12,7 @@ from fivespot.core.decision.cluster_api.leftovers.orphaned_node import Settlemen
 from fivespot.core.decision.cluster_api.machine_annotations import removal_annotations
 from fivespot.core.decision.cluster_api.ownership import adoptions, reference
 from fivespot.core.decision.knowledge import Unknown, gone, value_of
-from fivespot.core.decision.node.agent_setup import withdraw_list
+from fivespot.core.decision.node.agent_setup import withdraw_agent_config
 from fivespot.core.decision.node.cordon import uncordon
 from fivespot.core.decision.node.labels import withdraw_labels
 from fivespot.core.decision.node.notice import withdraw_notice
@@ -30,19 +30,20 @@ def finish(context: CapiContext) -> Plan:
     Once live reads confirm that, the plan clears the references in status, and turns a reclaim into a hold.
     It also removes a Node that is left behind, and the finalizer of a deleted ScheduledMachine.
     """
-    settled = settle(context)
-    confirm = (*_unconfirmed(context), *settled.confirm)
+    orphan = settle(context)
+    confirm = (*_parts_to_read_live(context), *orphan.confirm)
     if confirm:
         return ask(*confirm)
     record, events = hold_after_reclaim(context)
-    reason, message = (
-        (reasons.MACHINE_DELETED, messages.REMOVED_FOR_DELETION)
-        if context.target.decider is Decider.DELETED
-        else why_not_lent(context)
-    )
-    until = record.hold_until if record is not None else None
-    doubt = f"; {settled.doubt}" if settled.doubt else ""
-    state = None if context.target.decider is Decider.DELETED else Existence.GONE
+    hold_until = record.hold_until if record is not None else None
+    doubt = f"; {orphan.doubt}" if orphan.doubt else ""
+    if context.target.decider is Decider.DELETED:
+        state = None
+        reason = reasons.MACHINE_DELETED
+        message = messages.REMOVED_FOR_DELETION
+    else:
+        state = Existence.GONE
+        reason, message = why_not_lent(context)
     if context.target.decider is Decider.KILL_SWITCH and Role.MACHINE in context.foreign:
         meta = context.machine.metadata
         state = Existence.FAILING
@@ -51,18 +52,18 @@ def finish(context: CapiContext) -> Plan:
     return Plan(
         state=state,
         reason=reason,
-        message=f"{settled.message or message}{_unreadable_node(context, settled)}{doubt}",
-        groups=groups_of(*settled.groups, _clear_request(context), drop_finalizer(context)),
-        events=events + settled.events,
-        if_stalled=settled.if_stalled,
+        message=f"{orphan.message or message}{_forbidden_node_suffix(context, orphan)}{doubt}",
+        groups=groups_of(*orphan.groups, _clear_handled_request(context), drop_finalizer(context)),
+        events=events + orphan.events,
+        if_stalled=orphan.if_stalled,
         clear=True,
         reclaim=record,
-        last_node=settled.last_node,
-        node_ref=settled.node_ref,
+        last_node=orphan.last_node,
+        node_ref=orphan.node_ref,
         machine_ready=ConditionState("False", reasons.MACHINE_DELETED, messages.NO_MACHINE),
-        node_removed=settled.condition,
+        node_removed=orphan.condition,
         scheduled=message if reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE else "",
-        wakes=(until, *settled.wakes) if until is not None else settled.wakes,
+        wakes=(hold_until, *orphan.wakes) if hold_until is not None else orphan.wakes,
     )
 
 
@@ -71,32 +72,46 @@ def leave_machine(context: CapiContext) -> Plan:
 
     The plan undoes what a removal has begun, and removes our owner references and our finalizer.
     """
-    capi = value_of(context.capi)
-    node = value_of(context.node)
-    undo: list[Action] = list(uncordon(context, node)) if node is not None else []
-    if capi is not None and (annotations := removal_annotations(context, capi)):
-        undo.insert(0, AnnotateMachine(target=reference(capi), annotations=annotations))
-    # A Node that cannot be changed must not keep the finalizer.
-    node = node if context.obs.failure is None else None
-    # The labels go last: their patch changes the resourceVersion that the uncordon needs.
-    labels = best_effort(*withdraw_labels(node), *withdraw_list(node)) if node is not None else None
-    groups = groups_of(best_effort(*undo), labels, drop_finalizer(context))
-    # The garbage collector orphans only kinds that it has discovered, and deletes the others later.
-    parts = (context.capi, context.infrastructure, context.bootstrap)
-    owners = adoptions(context.machine.metadata, *parts, undo=True)
-    # Each is a step of its own. The taints change the Node's resourceVersion.
-    if first := owners or (withdraw_notice(node) if node is not None else ()):
-        groups = (required(*first),)
     return Plan(
         state=None,
         reason=reasons.MACHINE_DELETED,
         message=messages.DELETED_WITHOUT_MACHINE,
-        groups=groups,
+        groups=_next_orphaning_step(context),
         clear=True,
     )
 
 
-def machine_stays(context: CapiContext) -> bool:
+def _next_orphaning_step(context: CapiContext) -> tuple[Group, ...]:
+    """Return the first step that is left: remove our owner references, our taints, or all the rest."""
+    # The garbage collector orphans only kinds that it has discovered, and deletes the others later.
+    parts = (context.capi, context.infrastructure, context.bootstrap)
+    if owner_removals := adoptions(context.machine.metadata, *parts, undo=True):
+        return (required(*owner_removals),)
+    node = value_of(context.node)
+    label_removals = None
+    # A Node that cannot be changed must not keep the finalizer.
+    if node is not None and context.obs.failure is None:
+        # The taints are a step of their own, because they change the Node's resourceVersion.
+        if taint_removals := withdraw_notice(node):
+            return (required(*taint_removals),)
+        label_removals = best_effort(*withdraw_labels(node), *withdraw_agent_config(node))
+    # The labels go last: their patch changes the resourceVersion that the uncordon needs.
+    return groups_of(_undo_removal(context), label_removals, drop_finalizer(context))
+
+
+def _undo_removal(context: CapiContext) -> Group:
+    """Return the group that removes a removal's annotations from the Machine, and lifts our cordon."""
+    capi = value_of(context.capi)
+    node = value_of(context.node)
+    actions: list[Action] = []
+    if capi is not None and (annotations := removal_annotations(context, capi)):
+        actions.append(AnnotateMachine(target=reference(capi), annotations=annotations))
+    if node is not None:
+        actions.extend(uncordon(context, node))
+    return best_effort(*actions)
+
+
+def is_orphaning_machine(context: CapiContext) -> bool:
     """Whether the object was deleted with `--cascade=orphan`, as people do to uninstall 5-Spot.
 
     Kubernetes removes the finalizer `orphan` once the dependents have no owner. Then only a Machine without
@@ -112,20 +127,20 @@ def machine_stays(context: CapiContext) -> bool:
     return ORPHAN in meta.finalizers or (capi is not None and owned_by(capi.metadata, meta) is None)
 
 
-def _unreadable_node(context: CapiContext, settled: Settlement) -> str:
+def _forbidden_node_suffix(context: CapiContext, settled: Settlement) -> str:
     """Return a suffix for the message if we lack the permission to read the last Node; else empty.
 
     Other read errors are not reported, because they end without the user's help.
     """
-    unknown: object = settled.unknown or (
-        context.obs.cluster if context.status.last_node is not None else None
-    )
+    unknown: object = settled.unknown
+    if unknown is None and context.status.last_node is not None:
+        unknown = context.obs.cluster
     if not isinstance(unknown, Unknown) or unknown.reason != reasons.PERMISSION_DENIED:
         return ""
     return f"; {messages.last_node_unreadable(unknown.why)}"
 
 
-def _unconfirmed(context: CapiContext) -> tuple[Part, ...]:
+def _parts_to_read_live(context: CapiContext) -> tuple[Part, ...]:
     """Return the parts that need a live read to confirm that they are gone.
 
     A lagging cache must not clear references, begin a hold or remove the finalizer. A machine that was
@@ -135,12 +150,12 @@ def _unconfirmed(context: CapiContext) -> tuple[Part, ...]:
     recorded = status.machine_ref or status.bootstrap_ref or status.infrastructure_ref or status.shutdown
     if not recorded and not reclaims.in_progress(status.reclaim) and not awaits_finalizer(context):
         # The cache lacks a Machine that a user has taken over.
-        unproven = context.machine.intent.kill_switch and status.phase != Phase.TERMINATED.value
-        return (Part.MACHINE,) if unproven and not gone(context.capi) else ()
+        kill_switch_is_new = context.machine.intent.kill_switch and status.phase != Phase.TERMINATED.value
+        return (Part.MACHINE,) if kill_switch_is_new and not gone(context.capi) else ()
     return tuple(part for part, seen in context.parts if not gone(seen))
 
 
-def _clear_request(context: CapiContext) -> Group | None:
+def _clear_handled_request(context: CapiContext) -> Group | None:
     """Return the group that removes the handled reclaim request from a Node that is left behind; else None.
 
     It waits until the hold is stored, or until the ScheduledMachine is about to be deleted: before that, the
@@ -149,7 +164,8 @@ def _clear_request(context: CapiContext) -> Group | None:
     record = context.status.reclaim
     if record is None or record.node is None:
         return None
-    if not reclaims.held(record) and not (reclaims.in_progress(record) and awaits_finalizer(context)):
+    is_handled = reclaims.held(record) or (reclaims.in_progress(record) and awaits_finalizer(context))
+    if not is_handled:
         return None
     node = value_of(context.obs.last_node)
     if node is None or not is_left_behind(context, node) or not reclaims.has_request_of(record, node):

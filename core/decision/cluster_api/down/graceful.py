@@ -1,7 +1,5 @@
 """A graceful removal: drain the Node, then delete the Machine. The first step that returns a plan decides."""
 
-from typing import Final
-
 import attrs
 
 from fivespot.core.api import reasons
@@ -11,24 +9,24 @@ from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
 from fivespot.core.decision.cluster_api.down.common import (
     annotate,
+    annotate_to_skip_drain,
     delete_machine,
     unreadable,
-    until_gone,
-    without_drain,
+    wait_until_gone,
 )
-from fivespot.core.decision.cluster_api.ownership import is_elsewhere
+from fivespot.core.decision.cluster_api.ownership import is_in_other_cluster
 from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, value_of
 from fivespot.core.decision.node.deadlines import forced_end, outlasts_deadlines
 from fivespot.core.decision.node.drain import drain_of
 from fivespot.core.decision.node.drain_step import (
     DrainState,
-    after_timeout,
     drain_step,
     evict,
     overdue_deletions,
+    timeout_deletions,
 )
 from fivespot.core.decision.node.labels import withdraw_hours
-from fivespot.core.decision.node.leaving import leaving, not_begun
+from fivespot.core.decision.node.leaving import leaving, wait_to_begin_removal
 from fivespot.core.decision.node.messages import HELD_AFTER_TIMEOUT, NODE_EMPTY, drain_timed_out
 from fivespot.core.decision.observation import CapiMachineView
 from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of
@@ -43,7 +41,14 @@ def graceful(context: CapiContext, shutdown: Shutdown) -> Plan:
         return unreadable(context, shutdown, context.capi)
     if (capi := context.running) is None:
         return _await_cluster_api(context, shutdown, value_of(context.capi))
-    return next(plan for step in _STEPS if (plan := step(context, shutdown, capi)) is not None)
+    if shutdown.started_at is None or context.paused_by is not None:
+        return wait_to_begin_removal(context, shutdown)
+    return (
+        _delete_if_cluster_is_gone(context, shutdown, capi)
+        or _delete_if_node_is_gone(context, shutdown, capi)
+        or _drain(context, shutdown, capi)
+        or _wait_for_node(context, shutdown, capi)
+    )
 
 
 def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView | None) -> Plan:
@@ -52,20 +57,22 @@ def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachi
     If the Machine lacks our annotations, Cluster API drains the Node itself. The plan ends that drain at our
     drain deadline.
     """
-    plan = until_gone(context, shutdown)
+    plan = wait_until_gone(context, shutdown)
     deadline = shutdown.drain_deadline
     if capi is None or isinstance(context.node, Absent) or deadline is None:
         return plan
     if context.paused_by is not None or outlasts_deadlines(context, shutdown):
         return plan
-    annotating = without_drain(context, capi)
+    skip_drain = annotate_to_skip_drain(context, capi)
     if context.removal_time >= deadline:
-        return attrs.evolve(plan, groups=groups_of(annotating, _pods_left(context, shutdown), *plan.groups))
+        return attrs.evolve(
+            plan, groups=groups_of(skip_drain, _delete_remaining_pods(context, shutdown), *plan.groups)
+        )
     wake = later(deadline, context.obs.clock_set_by)
-    return attrs.evolve(plan, wakes=(*plan.wakes, wake)) if annotating else plan
+    return attrs.evolve(plan, wakes=(*plan.wakes, wake)) if skip_drain else plan
 
 
-def _pods_left(context: CapiContext, shutdown: Shutdown) -> Group | None:
+def _delete_remaining_pods(context: CapiContext, shutdown: Shutdown) -> Group | None:
     """Return the deletions of the pods that are left after the drain deadline.
 
     Pods are left if an earlier deletion has failed, or if Cluster API did the drain.
@@ -79,25 +86,21 @@ def _pods_left(context: CapiContext, shutdown: Shutdown) -> Group | None:
     return best_effort(*overdue_deletions(drain, node))
 
 
-def _not_begun(context: CapiContext, shutdown: Shutdown, _capi: CapiMachineView) -> Plan | None:
-    """Wait while the machine is paused, or has no slot for its drain."""
-    waits = shutdown.started_at is None or context.paused_by is not None
-    return not_begun(context, shutdown) if waits else None
-
-
-def _cluster_gone(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
+def _delete_if_cluster_is_gone(
+    context: CapiContext, shutdown: Shutdown, capi: CapiMachineView
+) -> Plan | None:
     """Delete the Machine without a drain if its Cluster is deleted or being deleted."""
-    absent = isinstance(context.obs.cluster, Absent)
-    if absent and not gone(context.obs.cluster):
+    is_absent = isinstance(context.obs.cluster, Absent)
+    if is_absent and not gone(context.obs.cluster):
         return ask(Part.CLUSTER)
-    going = absent or (context.cluster is not None and context.cluster.deleting)
-    if not going or is_elsewhere(capi, context.machine):
+    is_absent_or_deleting = is_absent or (context.cluster is not None and context.cluster.deleting)
+    if not is_absent_or_deleting or is_in_other_cluster(capi, context.machine):
         return None
     why = messages.cluster_going(context.machine.intent.cluster_name)
     return delete_machine(context, shutdown, capi, why, reasons.CHILD_CLUSTER_UNREACHABLE)
 
 
-def _no_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
+def _delete_if_node_is_gone(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
     """Delete the Machine without a drain if a live read shows that it has no Node.
 
     If only the cache lacks the Node, request that read first. Return None if this step does not apply.
@@ -125,7 +128,7 @@ def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> P
         return delete_machine(context, step.shutdown, capi, NODE_EMPTY, reasons.NODE_DRAINED)
     if step.state is DrainState.TIMED_OUT:
         why = drain_timed_out(step.left)
-        pods = best_effort(*after_timeout(step.drain, node))
+        pods = best_effort(*timeout_deletions(step.drain, node))
         return delete_machine(context, step.shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT, pods)
     # Without pods, the deletion follows soon and sets all annotations together.
     return evict(context, step, node, annotate(capi, SKIP_REMEDIATION) if step.drain.remaining else None)
@@ -146,15 +149,14 @@ def _wait_for_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineVi
     else:
         reason = reasons.NODE_DRAINING
         why = "its pods have not been listed"
-    over = shutdown.deadline is not None and context.removal_time >= shutdown.deadline
-    if over and not outlasts_deadlines(context, shutdown):
+    is_past_deadline = shutdown.deadline is not None and context.removal_time >= shutdown.deadline
+    if is_past_deadline and not outlasts_deadlines(context, shutdown):
         why = messages.removal_timed_out(why)
         return delete_machine(context, shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT)
     text = messages.waiting_to_drain(why)
-    remedy = HELD_AFTER_TIMEOUT if over else ""
-    hours = best_effort(*withdraw_hours(value_of(context.node))) if isinstance(unread, Unknown) else None
+    remedy = HELD_AFTER_TIMEOUT if is_past_deadline else ""
+    hours_withdrawal = (
+        best_effort(*withdraw_hours(value_of(context.node))) if isinstance(unread, Unknown) else None
+    )
     wakes = (forced_end(context, shutdown),)
-    return leaving(context, shutdown, reason, text, hours, wakes=wakes, remedy=remedy)
-
-
-_STEPS: Final = (_not_begun, _cluster_gone, _no_node, _drain, _wait_for_node)
+    return leaving(context, shutdown, reason, text, hours_withdrawal, wakes=wakes, remedy=remedy)

@@ -1,4 +1,4 @@
-"""Plan for a machine that is not wanted. The first step in the table at the end that returns a plan decides.
+"""Plan for a machine that is not wanted. The first step in `plan_down` that applies decides.
 
 A decision that starts a removal, or makes it more urgent, only stores `status.shutdown`, and may annotate and
 cordon. Steps that cannot be undone require this stored intent. So status always says why a Machine was
@@ -6,19 +6,18 @@ deleted, even after a write conflict, a crash or a change of leader.
 """
 
 from datetime import timedelta
-from typing import Final
 
 import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.api.machine_status import Decider, Manner, Shutdown
 from fivespot.core.decision import messages as shared
-from fivespot.core.decision.actions import Event
+from fivespot.core.decision.actions import Action, Event, Group
 from fivespot.core.decision.cluster_api import messages
 from fivespot.core.decision.cluster_api.context import CapiContext
-from fivespot.core.decision.cluster_api.down.common import overdue, without_drain
+from fivespot.core.decision.cluster_api.down.common import annotate_to_skip_drain, overdue
 from fivespot.core.decision.cluster_api.down.emergency import urgent
-from fivespot.core.decision.cluster_api.down.finalize import finish, leave_machine, machine_stays
+from fivespot.core.decision.cluster_api.down.finalize import finish, is_orphaning_machine, leave_machine
 from fivespot.core.decision.cluster_api.down.graceful import graceful
 from fivespot.core.decision.cluster_api.stale_request import clear_stale, stale_request
 from fivespot.core.decision.knowledge import Present, Unknown, value_of
@@ -27,7 +26,7 @@ from fivespot.core.decision.node.cordon import cordon
 from fivespot.core.decision.node.deadlines import current_removal, must_be_stored
 from fivespot.core.decision.node.disruption import REPLACEMENT
 from fivespot.core.decision.node.drain import has_to_go, unstoppable_pods
-from fivespot.core.decision.node.leaving import leaving, not_begun
+from fivespot.core.decision.node.leaving import leaving, wait_to_begin_removal
 from fivespot.core.decision.phase import Existence
 from fivespot.core.decision.plan import ConditionState, Plan, best_effort, groups_of
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
@@ -41,14 +40,19 @@ def plan_down(context: CapiContext) -> Plan:
     It begins or continues the removal, or reports that nothing is left. A deletion with `--cascade=orphan`
     leaves the CAPI Machine running instead.
     """
-    if machine_stays(context):
+    if is_orphaning_machine(context):
         return leave_machine(context)
     if context.nothing_exists:
         return finish(context)
-    if (wait := _cannot_begin(context)) is not None:
+    if (wait := _wait_if_unreadable(context)) is not None:
         return wait
     shutdown = current_removal(context)
-    return next(plan for step in _REMOVAL if (plan := step(context, shutdown)) is not None)
+    if context.machine.intent.kill_switch:
+        # Status need not be stored first, because the spec already records the cause.
+        return _with_reclaim(context, urgent(context, shutdown))
+    if storing := _store_reclaim(context, shutdown) or _store_removal(context, shutdown):
+        return storing
+    return _drain(context, shutdown) if shutdown.manner is Manner.GRACEFUL else urgent(context, shutdown)
 
 
 def plan_replacement(context: CapiContext, kept: Plan) -> Plan:
@@ -60,18 +64,18 @@ def plan_replacement(context: CapiContext, kept: Plan) -> Plan:
     """
     stored = context.status.shutdown
     stored = stored if stored is not None and stored.cause == REPLACEMENT else None
-    going = attrs.evolve(
+    as_unwanted = attrs.evolve(
         context,
         status=attrs.evolve(context.status, shutdown=stored),
         target=attrs.evolve(context.target, up=False, why=kept.message),
         node=Present(context.joined) if context.joined is not None else context.node,
     )
-    shutdown = attrs.evolve(current_removal(going), cause=REPLACEMENT)
-    plan = _store_removal(going, shutdown) or _drain(going, shutdown)
+    shutdown = attrs.evolve(current_removal(as_unwanted), cause=REPLACEMENT)
+    plan = _store_removal(as_unwanted, shutdown) or _drain(as_unwanted, shutdown)
     return attrs.evolve(plan, state=Existence.JOINING, provisioning=kept.provisioning)
 
 
-def _cannot_begin(context: CapiContext) -> Plan | None:
+def _wait_if_unreadable(context: CapiContext) -> Plan | None:
     """Wait if no object was found, and one could not be read. Phase and references stay as stored."""
     if context.status.shutdown is not None or any(isinstance(part, Present) for _, part in context.parts):
         return None
@@ -89,17 +93,9 @@ def _cannot_begin(context: CapiContext) -> Plan | None:
         node_ref=context.status.node_ref,
         machine_ready=ConditionState("Unknown", unknown.reason, unknown.why),
     )
-    since = context.machine.metadata.deleting_since
-    bound = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds)
-    return overdue(context, plan, later(since, bound) if since else None, unknown)
-
-
-def _kill(context: CapiContext, shutdown: Shutdown) -> Plan | None:
-    """Return the plan for the kill switch; None if it is off.
-
-    Status need not be stored first, because the spec already records the cause.
-    """
-    return _with_reclaim(context, urgent(context, shutdown)) if context.machine.intent.kill_switch else None
+    deleting_since = context.machine.metadata.deleting_since
+    timeout = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds)
+    return overdue(context, plan, later(deleting_since, timeout) if deleting_since else None, unknown)
 
 
 def _store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
@@ -109,18 +105,24 @@ def _store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
     # Later reconciles have the same text: a new one would need a status write before the pods are deleted.
     why = reclaim_in_progress(context.facts.requested.reason)
     shutdown = _with_pod_count(context, shutdown)
-    group = None
-    if context.running is not None and not shutdown.remaining_pods:
-        # The next step deletes the Machine, which needs these annotations. The cordon keeps the Node empty.
-        # If the pods could not be listed, it would only be a second wait for a silent cluster.
-        node = None if isinstance(context.obs.pods, Unknown) else value_of(context.node)
-        annotating = without_drain(context, context.running)
-        group = best_effort(
-            *(annotating.actions if annotating else ()), *(cordon(context, node) if node else ())
-        )
+    group = None if shutdown.remaining_pods else _prepare_deletion(context)
     plan = leaving(context, shutdown, "", shared.leaving(why), group, events=_adoption_events(context))
     plan = _with_reclaim(context, plan)
     return attrs.evolve(plan, scheduled=why) if context.target.decider is Decider.RECLAIM else plan
+
+
+def _prepare_deletion(context: CapiContext) -> Group | None:
+    """Return the group that annotates a running Machine for its deletion, and keeps its Node empty."""
+    if context.running is None:
+        return None
+    actions: list[Action] = []
+    if skip_drain := annotate_to_skip_drain(context, context.running):
+        actions.extend(skip_drain.actions)
+    node = value_of(context.node)
+    # If the pods could not be listed, the cordon would only be a second wait for a silent cluster.
+    if node is not None and not isinstance(context.obs.pods, Unknown):
+        actions.extend(cordon(context, node))
+    return best_effort(*actions)
 
 
 def _store_removal(context: CapiContext, shutdown: Shutdown) -> Plan | None:
@@ -132,15 +134,10 @@ def _store_removal(context: CapiContext, shutdown: Shutdown) -> Plan | None:
     if context.status.shutdown is not None and not must_be_stored(context.status.shutdown, shutdown):
         return None
     if shutdown.started_at is None and shutdown.manner is Manner.GRACEFUL:
-        plan = not_begun(context, shutdown)
+        plan = wait_to_begin_removal(context, shutdown)
     else:
         plan = leaving(context, shutdown, reasons.GRACE_PERIOD_ACTIVE, shared.leaving(context.target.why))
     return attrs.evolve(plan, events=_adoption_events(context))
-
-
-def _drain_first(context: CapiContext, shutdown: Shutdown) -> Plan | None:
-    """Return the plan of a graceful removal; None if the removal is urgent."""
-    return _drain(context, shutdown) if shutdown.manner is Manner.GRACEFUL else None
 
 
 def _drain(context: CapiContext, shutdown: Shutdown) -> Plan:
@@ -188,6 +185,3 @@ def _adoption_events(context: CapiContext) -> tuple[Event, ...]:
     if capi is None or context.status.shutdown is not None or is_lent(context.status):
         return ()
     return (Event(reasons.ORPHAN_ADOPTED, messages.removing_unrecorded(capi.metadata.name)),)
-
-
-_REMOVAL: Final = (_kill, _store_reclaim, _store_removal, _drain_first, urgent)

@@ -35,14 +35,14 @@ class Remains:
 
 
 def remains(
-    context: CapiContext, counts: Callable[[Role, DependentView], bool], *, hands_off: bool
+    context: CapiContext, is_leftover: Callable[[Role, DependentView], bool], *, hands_off: bool
 ) -> Remains | None:
     """Return the next leftover infrastructure or bootstrap object to delete or wait for; None without one.
 
-    Only objects for which `counts` returns true are considered. With `hands_off`, as during a pause, nothing
-    is deleted.
+    Only objects for which `is_leftover` returns true are considered. With `hands_off`, as during a pause,
+    nothing is deleted.
     """
-    before: dict[Part, object] = {Part.MACHINE: context.capi}
+    deleted_earlier: dict[Part, object] = {Part.MACHINE: context.capi}
     for role, part, known in (
         (Role.INFRASTRUCTURE, Part.INFRASTRUCTURE, context.infrastructure),
         (Role.BOOTSTRAP, Part.BOOTSTRAP, context.bootstrap),
@@ -51,12 +51,12 @@ def remains(
             return Remains(unknown=known)
         view = value_of(known)
         if view is None:
-            before[part] = known
-        elif counts(role, view):
+            deleted_earlier[part] = known
+        elif is_leftover(role, view):
             what = f"{view.kind} {view.metadata.name}"
             if view.metadata.deleting or hands_off:
                 return Remains(what=what)
-            confirm = tuple(name for name, seen in before.items() if not gone(seen))
+            confirm = tuple(earlier_part for earlier_part, seen in deleted_earlier.items() if not gone(seen))
             if confirm:
                 return Remains(what=what, confirm=confirm)
             return Remains(what=what, groups=(required(Delete(role=role, target=reference(view))),))

@@ -22,12 +22,12 @@ from fivespot.core.decision.knowledge import Absent, Unknown, gone, value_of
 from fivespot.core.decision.lending import is_lent, owner_waits
 from fivespot.core.decision.node.cordon import cordoned_by_us
 from fivespot.core.decision.node.deadlines import drain_deadline, has_timed_out
-from fivespot.core.decision.node.drain import NEVER_GONE, controller_of, drain_of, has_to_go
+from fivespot.core.decision.node.drain import NEVER_GONE, Drain, controller_of, drain_of, has_to_go
 from fivespot.core.decision.node.drain_step import (
     DETACHING,
-    after_timeout,
     evictions,
     overdue_deletions,
+    timeout_deletions,
     with_volumes,
 )
 from fivespot.core.decision.node.stop_work import pod_deletions
@@ -92,38 +92,39 @@ def settle(context: CapiContext) -> Settlement:
     """
     node = value_of(context.obs.last_node)
     last = context.status.last_node
-    ours = node is not None and is_left_behind(context, node)
-    if ours and node is not None and (last is None or last.name != node.name):
+    is_orphaned = node is not None and is_left_behind(context, node)
+    if is_orphaned and node is not None and (last is None or last.name != node.name):
         last = last_node(context, node)
     if last is None:
         return Settlement(last_node=None)
-    elsewhere = last.cluster != context.machine.intent.cluster_name
-    if isinstance(context.obs.cluster, Absent) and not elsewhere:
+    in_other_cluster = last.cluster != context.machine.intent.cluster_name
+    if isinstance(context.obs.cluster, Absent) and not in_other_cluster:
         # The Node is gone with its cluster, if a live read confirms that.
-        confirmed = gone(context.obs.cluster)
-        return Settlement(last_node=None if confirmed else last, confirm=() if confirmed else (Part.CLUSTER,))
+        if gone(context.obs.cluster):
+            return Settlement(last_node=None)
+        return Settlement(last_node=last, confirm=(Part.CLUSTER,))
     if isinstance(context.obs.last_node, Unknown) and last.system_uuid:
         return Settlement(
             last_node=last,
-            node_ref=_recorded_node(context),
-            elsewhere=elsewhere,
+            node_ref=_recorded_orphan(context),
+            elsewhere=in_other_cluster,
             unknown=context.obs.last_node,
         )
     if node is None:
         return Settlement(last_node=last)
-    if not ours:
-        return Settlement(last_node=last, doubt=_doubt(context, last, node))
+    if not is_orphaned:
+        return Settlement(last_node=last, doubt=_unproven_node_message(context, last, node))
     if not context.obs.last_node_confirmed:
         # Caches lag: a user may have just created its Machine, or the Node may be gone.
         return Settlement(
             last_node=context.status.last_node,
-            node_ref=_recorded_node(context),
+            node_ref=_recorded_orphan(context),
             confirm=(Part.MACHINE, Part.LAST_NODE),
         )
-    return attrs.evolve(_next_step(context, last, node), elsewhere=elsewhere)
+    return attrs.evolve(_next_step(context, last, node), elsewhere=in_other_cluster)
 
 
-def _recorded_node(context: CapiContext) -> NodeReference | None:
+def _recorded_orphan(context: CapiContext) -> NodeReference | None:
     """Return `status.nodeRef` if it records a Node that came back without a Machine; else None.
 
     Until a removal ends, nodeRef is the Machine's own Node.
@@ -144,7 +145,7 @@ def is_left_behind(context: CapiContext, node: NodeView) -> bool:
     return bool(node.provider_id) and node.provider_id == context.obs.former_provider_id
 
 
-def _doubt(context: CapiContext, last: LastNode, node: NodeView) -> str:
+def _unproven_node_message(context: CapiContext, last: LastNode, node: NodeView) -> str:
     """Return a message if the Node may be orphaned: it is on the recorded host, and names no machine.
 
     The controller deletes no Node without proof, so the message asks a person. Otherwise the result is empty.
@@ -159,38 +160,38 @@ def _next_step(context: CapiContext, last: LastNode, node: NodeView) -> Settleme
     """Return the next step for an orphaned Node: wait during a pause, delete it, or drain it first."""
     if context.paused_by is not None:
         text = messages.orphaned_node_paused(node.name, context.paused_by)
-        return Settlement(last_node=last, node_ref=_recorded_node(context), message=text)
+        return Settlement(last_node=last, node_ref=_recorded_orphan(context), message=text)
     # A Node stays Ready for 50 seconds after its kubelet has stopped, and a finalizer may keep it as long.
-    over = node.unschedulable and (node.deleting or has_timed_out(context, context.status.shutdown))
-    if node.uid == last.uid and (not node.ready or over):
+    needs_no_drain = node.unschedulable and (node.deleting or has_timed_out(context, context.status.shutdown))
+    if node.uid == last.uid and (not node.ready or needs_no_drain):
         return Settlement(
             last_node=last,
             groups=(best_effort(DeleteNode(node=node.name, uid=node.uid)),),
             message=messages.deleting_orphaned_node(node.name),
         )
-    return _returned(context, last, node)
+    return _cordon_record_and_drain(context, last, node)
 
 
-def _returned(context: CapiContext, last: LastNode, node: NodeView) -> Settlement:
+def _cordon_record_and_drain(context: CapiContext, last: LastNode, node: NodeView) -> Settlement:
     """Return the next step for an orphaned Node that came back: cordon it, record it, then drain it.
 
     Status records the Node before any pod is evicted. If our cordon's mark is gone from a recorded Node, a
     user has taken it over, and it is left alone.
     """
-    mark = cordoned_by_us(context, node)
-    ref = _recorded_node(context)
-    known = ref is not None and ref.uid == node.uid
-    if known and not mark:
-        return Settlement(last_node=last, node_ref=ref)
+    has_our_cordon = cordoned_by_us(context, node)
+    recorded = _recorded_orphan(context)
+    is_recorded = recorded is not None and recorded.uid == node.uid
+    if is_recorded and not has_our_cordon:
+        return Settlement(last_node=last, node_ref=recorded)
     message = messages.returned_node(node.name)
-    if not mark:
+    if not has_our_cordon:
         cordon = Cordon(node=node.name, resource_version=node.resource_version, mark=context.mark)
         return Settlement(last_node=last, groups=(best_effort(cordon),), message=message)
-    here = NodeReference(name=node.name, uid=node.uid, cluster=last.cluster)
+    node_ref = NodeReference(name=node.name, uid=node.uid, cluster=last.cluster)
     deadline = _drain_deadline(context)
     wakes = (deadline,) if deadline is not None else ()
-    step = Settlement(last_node=last, node_ref=here, draining=True, wakes=wakes, message=message)
-    if not known:
+    step = Settlement(last_node=last, node_ref=node_ref, draining=True, wakes=wakes, message=message)
+    if not is_recorded:
         # Evict its pods only after status records the Node.
         return attrs.evolve(step, events=(Event(reasons.NODE_RETURNED, message),))
     return _drain(context, step, node, deadline)
@@ -199,46 +200,60 @@ def _returned(context: CapiContext, last: LastNode, node: NodeView) -> Settlemen
 def _drain_deadline(context: CapiContext) -> datetime | None:
     """Return when the drain of an orphaned Node times out, by the spec's usual time-outs; None for never."""
     intent = context.machine.intent
-    found = condition(context.status.conditions, reasons.NODE_REMOVED)
+    stored = condition(context.status.conditions, reasons.NODE_REMOVED)
     if intent.on_drain_timeout is DrainTimeout.HOLD:
         return None
-    since = found.last_transition_time if found is not None and found.status == "Unknown" else None
-    return drain_deadline(intent, since, context.now)
+    began_at = stored.last_transition_time if stored is not None and stored.status == "Unknown" else None
+    return drain_deadline(intent, began_at, context.now)
 
 
 def _drain(context: CapiContext, step: Settlement, node: NodeView, deadline: datetime | None) -> Settlement:
     """Extend `step` by the drain's next actions: end the pods, wait for volumes, then delete the Node."""
     pods = value_of(context.obs.pods)
-    returning = context.obs.returning
     now = context.now
-    drain = drain_of(node, pods or (), context.obs.blocked, deadline=deadline, now=now, returning=returning)
-    never_gone = {entry.owner for entry in returning if entry.times >= NEVER_GONE}
-    urgent = _is_wanted_back(context, node)
-    late = deadline is not None and now >= deadline
-    running = [pod for pod in pods or () if urgent and has_to_go(pod) and not pod.deleting]
-    if not late and pods is None:
+    drain = drain_of(
+        node, pods or (), context.obs.blocked, deadline=deadline, now=now, returning=context.obs.returning
+    )
+    if deadline is not None and now >= deadline:
+        return _delete_after_unmounts(context, step, node, drain, deadline)
+    if pods is None:
         return step
-    if not late and any(controller_of(pod) not in never_gone for pod in (*drain.remaining, *running)):
-        ends = pod_deletions(context, node) if urgent else evictions(context, drain, node)
-        return attrs.evolve(step, groups=groups_of(best_effort(*ends)))
-    # Without its Node, the kubelet could not report its unmounts.
-    if (left := with_volumes(context, drain if late else attrs.evolve(drain, remaining=()), node)) is None:
+    owner_is_waiting = _is_wanted_back(context, node)
+    awaited_pods = list(drain.remaining)
+    if owner_is_waiting:
+        awaited_pods += [pod for pod in pods if has_to_go(pod) and not pod.deleting]
+    always_returning = {entry.owner for entry in context.obs.returning if entry.times >= NEVER_GONE}
+    if any(controller_of(pod) not in always_returning for pod in awaited_pods):
+        actions = pod_deletions(context, node) if owner_is_waiting else evictions(context, drain, node)
+        return attrs.evolve(step, groups=groups_of(best_effort(*actions)))
+    return _delete_after_unmounts(context, step, node, attrs.evolve(drain, remaining=()), deadline)
+
+
+def _delete_after_unmounts(
+    context: CapiContext, step: Settlement, node: NodeView, drain: Drain, deadline: datetime | None
+) -> Settlement:
+    """Extend `step` by the deletion of the remaining pods and, once its volumes are detached, of the Node.
+
+    Without its Node, the kubelet could not report its unmounts.
+    """
+    left = with_volumes(context, drain, node)
+    if left is None:
         return attrs.evolve(step, confirm=(Part.VOLUMES,))
-    if left.volumes and (deadline is None or now < later(deadline, context.policy.unmount_wait)):
+    if left.volumes and (deadline is None or context.now < later(deadline, context.policy.unmount_wait)):
         return attrs.evolve(
             step,
             groups=groups_of(best_effort(*overdue_deletions(left, node))),
-            wakes=(*step.wakes, later(now, DETACHING)),
+            wakes=(*step.wakes, later(context.now, DETACHING)),
             message=f"{step.message}; {messages.UNMOUNTING}",
         )
     deletion = best_effort(DeleteNode(node=node.name, uid=node.uid))
-    return attrs.evolve(step, groups=groups_of(best_effort(*after_timeout(left, node)), deletion))
+    return attrs.evolve(step, groups=groups_of(best_effort(*timeout_deletions(left, node)), deletion))
 
 
-def wanted_back(context: CapiContext) -> NodeView | None:
+def orphan_awaited_by_owner(context: CapiContext) -> NodeView | None:
     """Return the machine's orphaned Node if the owner waits for its host; else None.
 
-    The caller may change this Node only if `context.name_is_free`.
+    The caller may change this Node only if `context.machine_is_proven_gone`.
     """
     node = value_of(context.obs.last_node) if isinstance(context.capi, Absent) else None
     if node is None or not is_left_behind(context, node):
@@ -248,7 +263,6 @@ def wanted_back(context: CapiContext) -> NodeView | None:
 
 def _is_wanted_back(context: CapiContext, node: NodeView) -> bool:
     """Whether the owner waits for the host of an orphaned Node, which no user has taken over."""
-    known = _recorded_node(context)
-    if known is not None and known.uid == node.uid and not cordoned_by_us(context, node):
-        return False
-    return owner_waits(context.machine, node)
+    recorded = _recorded_orphan(context)
+    is_taken_over = recorded is not None and recorded.uid == node.uid and not cordoned_by_us(context, node)
+    return not is_taken_over and owner_waits(context.machine, node)

@@ -30,12 +30,14 @@ def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
         for node in context.obs.unclaimed_nodes
         if not node.unschedulable and node.name not in handled and _is_stray(context, node)
     ]
-    if cordons and isinstance(context.capi, Absent) and not context.name_is_free:
+    if not cordons:
+        return plan
+    if isinstance(context.capi, Absent) and not context.machine_is_proven_gone:
         return plan if plan.confirm else ask(Part.MACHINE)
     group = best_effort(*cordons)
     # An urgent deletion does not wait for the child cluster.
     groups = (*plan.groups, group) if context.target.manner is Manner.NOW else (group, *plan.groups)
-    return attrs.evolve(plan, groups=groups) if cordons else plan
+    return attrs.evolve(plan, groups=groups)
 
 
 def _is_stray(context: CapiContext, node: NodeView) -> bool:
@@ -46,9 +48,11 @@ def _is_stray(context: CapiContext, node: NodeView) -> bool:
     capi = value_of(context.capi)
     status = context.status
     if capi is None:
+        if isinstance(context.capi, Unknown) or context.cluster is None:
+            return False
         # A user may have taken over the Machine of a Node with a provider id, or the Node itself.
-        recorded = not is_lent(status) and status.node_ref is not None and status.node_ref.uid == node.uid
-        unread = isinstance(context.capi, Unknown)
-        return not (node.provider_id or recorded or unread) and context.cluster is not None
-    joining = context.target.up and not capi.metadata.deleting and not failure_of(context, capi)
-    return not joining or context.joined is None or context.joined.uid != node.uid
+        is_recorded = not is_lent(status) and status.node_ref is not None and status.node_ref.uid == node.uid
+        return not node.provider_id and not is_recorded
+    is_wanted_and_healthy = context.target.up and not capi.metadata.deleting and not failure_of(context, capi)
+    is_node_of_machine = context.joined is not None and context.joined.uid == node.uid
+    return not (is_wanted_and_healthy and is_node_of_machine)

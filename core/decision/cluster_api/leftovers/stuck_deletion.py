@@ -33,42 +33,53 @@ def await_deletion(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan that waits for a deletion: say what delays it, and end the delay if that is safe."""
     if context.paused_by is not None:
         return attrs.evolve(plan, message=f"{plan.message}; {shared.paused(context.paused_by)}")
-    plan = attrs.evolve(plan, message=with_provider_error(context, plan.message), if_stalled=_advice(context))
-    host = value_of(context.infrastructure)
-    if host is None or host.access is None or host.metadata.deleting_since is None:
+    plan = attrs.evolve(
+        plan, message=with_provider_error(context, plan.message), if_stalled=_finalizer_advice(context)
+    )
+    remote_machine = value_of(context.infrastructure)
+    if (
+        remote_machine is None
+        or remote_machine.access is None
+        or remote_machine.metadata.deleting_since is None
+    ):
         return plan
     # A key that has worked is kept for longer: the new one in the spec may be the mistake.
-    timeout = context.policy.stalled_after if host.done and not host.failure else _PROVIDERS_TURN
-    due = later(host.metadata.deleting_since, timeout)
-    if context.now < due:
-        return attrs.evolve(plan, wakes=(*plan.wakes, due))
-    return _unblock(context, plan, host, host.access)
+    key_has_worked = remote_machine.done and not remote_machine.failure
+    timeout = context.policy.stalled_after if key_has_worked else _PROVIDERS_TURN
+    unblock_at = later(remote_machine.metadata.deleting_since, timeout)
+    if context.now < unblock_at:
+        return attrs.evolve(plan, wakes=(*plan.wakes, unblock_at))
+    return _unblock(context, plan, remote_machine, remote_machine.access)
 
 
-def _unblock(context: CapiContext, plan: Plan, host: DependentView, access: HostAccess) -> Plan:
+def _unblock(context: CapiContext, plan: Plan, remote_machine: DependentView, access: HostAccess) -> Plan:
     """Extend a plan by the patch that lets the deletion of a RemoteMachine finish, if a safe one exists.
 
     If k0smotron never ran anything on the host, the patch removes its finalizer. Otherwise it sets a
-    corrected SSH Secret, so that k0smotron can clean up. `host` is the RemoteMachine.
+    corrected SSH Secret, so that k0smotron can clean up.
     """
     if access.pooled:
         if context.obs.pooled_host is None:
             return ask(Part.POOLED_HOST)
         plan = attrs.evolve(plan, wakes=(*plan.wakes, later(context.now, _POOL_INTERVAL)))
-    action = UnblockDeletion(target=reference(host), resource_version=host.metadata.resource_version)
-    if _never_provisioned(context, host, access):
+    action = UnblockDeletion(
+        target=reference(remote_machine), resource_version=remote_machine.metadata.resource_version
+    )
+    if _never_provisioned(context, remote_machine, access):
         if not context.obs.machine_confirmed:
             return ask(Part.MACHINE, Part.BOOTSTRAP)
-        others = tuple(name for name in host.metadata.finalizers if name != K0SMOTRON_FINALIZER)
-        action = attrs.evolve(action, finalizers=others)
-    elif (key := _wanted_key(context, access)) and key != access.ssh_key:
+        other_finalizers = tuple(
+            name for name in remote_machine.metadata.finalizers if name != K0SMOTRON_FINALIZER
+        )
+        action = attrs.evolve(action, finalizers=other_finalizers)
+    elif (key := _wanted_ssh_secret(context, access)) and key != access.ssh_key:
         action = attrs.evolve(action, ssh_key=key)
     else:
         return plan
     return attrs.evolve(plan, groups=(*plan.groups, best_effort(action)))
 
 
-def _never_provisioned(context: CapiContext, host: DependentView, access: HostAccess) -> bool:
+def _never_provisioned(context: CapiContext, remote_machine: DependentView, access: HostAccess) -> bool:
     """Whether it is certain that k0smotron ran nothing on the host: it had no address or no bootstrap data.
 
     A missing provider id proves nothing: it is set after the last command. The same goes for the address of a
@@ -76,7 +87,11 @@ def _never_provisioned(context: CapiContext, host: DependentView, access: HostAc
     """
     capi = value_of(context.capi)
     bootstrap = value_of(context.bootstrap)
-    if host.done or context.unknown is not None or (context.foreign and has_capi_owner(host)):
+    if (
+        remote_machine.done
+        or context.unknown is not None
+        or (context.foreign and has_capi_owner(remote_machine))
+    ):
         return False
     if not access.addressed and (not access.pooled or gone(context.obs.pooled_host)):
         return True
@@ -84,13 +99,15 @@ def _never_provisioned(context: CapiContext, host: DependentView, access: HostAc
         return not capi.bootstrapped
     if bootstrap is not None:
         # Also if there was a Machine: one that is deleted before Cluster API has seen it is gone at once.
-        return not bootstrap.done and not host.failure
+        return not bootstrap.done and not remote_machine.failure
     # The garbage collector removes the owner reference to a deleted Machine, so look for other traces, too.
-    had_machine = has_capi_owner(host) or context.status.machine_ref is not None or host.failure
+    had_machine = (
+        has_capi_owner(remote_machine) or context.status.machine_ref is not None or remote_machine.failure
+    )
     return not had_machine
 
 
-def _wanted_key(context: CapiContext, access: HostAccess) -> str:
+def _wanted_ssh_secret(context: CapiContext, access: HostAccess) -> str:
     """Return the SSH Secret that the pool or the spec now names for the same address; empty for none.
 
     If the address was wrong, too, a working key would let k0smotron reset an unrelated host.
@@ -102,7 +119,7 @@ def _wanted_key(context: CapiContext, access: HostAccess) -> str:
     return wanted.ssh_key if wanted is not None and wanted.address == access.address else ""
 
 
-def _advice(context: CapiContext) -> str:
+def _finalizer_advice(context: CapiContext) -> str:
     """Return the advice for a stalled deletion: which object has finalizers, and how to remove them."""
     for view in (value_of(context.infrastructure), value_of(context.bootstrap), value_of(context.capi)):
         if view is not None and view.metadata.deleting and view.metadata.finalizers:

@@ -56,7 +56,7 @@ def _pending(context: CapiContext, reason: str, message: str, **more: Any) -> Pl
     return attrs.evolve(plan, **more) if more else plan
 
 
-def _unreadable(context: CapiContext) -> Plan | None:
+def _wait_if_unreadable(context: CapiContext) -> Plan | None:
     """Wait if one of the machine's objects could not be read, and no Machine was found."""
     unknown = context.unknown
     if unknown is None or isinstance(context.capi, Present):
@@ -68,7 +68,7 @@ def _unreadable(context: CapiContext) -> Plan | None:
     return _pending(context, unknown.reason, text, state=state, machine_ready=ready, if_stalled=RUN_DOCTOR)
 
 
-def _refused(context: CapiContext) -> Plan | None:
+def _clean_up_refused_spec(context: CapiContext) -> Plan | None:
     """Delete the objects that were created from a spec which the API server refuses.
 
     The create is retried after the next dry run, or in the next window.
@@ -82,19 +82,20 @@ def _refused(context: CapiContext) -> Plan | None:
     ready = condition(status.conditions, reasons.READY)
     if status.phase != Phase.ERROR.value or ready is None or ready.reason not in _REFUSALS:
         return None
-    if not isinstance(context.capi, Absent) or status.machine_ref or status.shutdown or _gate(context):
+    may_have_machine = not isinstance(context.capi, Absent) or status.machine_ref or status.shutdown
+    if may_have_machine or _wait_for_obstacle(context):
         return None
-    return _without_objects(context, _pending(context, ready.reason, "", state=Existence.FAILING))
+    return _with_leftover_deleted(context, _pending(context, ready.reason, "", state=Existence.FAILING))
 
 
-def _without_objects(context: CapiContext, plan: Plan) -> Plan:
+def _with_leftover_deleted(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that it deletes the next leftover infrastructure or bootstrap object."""
     if (left := remains(context, lambda _role, _view: True, hands_off=False)) is None:
         return plan
     return ask(*left.confirm) if left.confirm else attrs.evolve(plan, groups=left.groups)
 
 
-def _previous_machine(context: CapiContext) -> Plan | None:
+def _wait_for_previous_machine(context: CapiContext) -> Plan | None:
     """Wait for the deletion of the previous Machine, and delete what Cluster API left of it."""
     capi = value_of(context.capi)
     if capi is not None:
@@ -117,16 +118,15 @@ def _is_left_over(context: CapiContext, role: Role, view: DependentView) -> bool
     """Whether an object is left from the previous Machine, and not from an unfinished create."""
     spec = context.machine.spec
     meta = view.metadata
-    if (
-        spec
-        and view.kind != (spec.bootstrap_spec if role is Role.BOOTSTRAP else spec.infrastructure_spec).kind
-    ):
-        return True
+    if spec is not None:
+        template = spec.bootstrap_spec if role is Role.BOOTSTRAP else spec.infrastructure_spec
+        if view.kind != template.kind:
+            return True
     used = meta.deleting or has_capi_owner(view) or HOST_IN_USE in meta.annotations
     return used or bool(drift(context.machine.made_of, meta.annotations))
 
 
-def _shutdown_is_over(context: CapiContext) -> Plan | None:
+def _clear_finished_removal(context: CapiContext) -> Plan | None:
     """Clear a finished removal from status if the machine is wanted again; else return None.
 
     A later reconcile creates the machine. If the drain had timed out, the plan also goes on removing a Node
@@ -143,7 +143,7 @@ def _shutdown_is_over(context: CapiContext) -> Plan | None:
     return ask(*confirm) if confirm else attrs.evolve(plan, groups=settled.groups)
 
 
-def _vanished(context: CapiContext) -> Plan | None:
+def _clear_vanished_machine(context: CapiContext) -> Plan | None:
     """Clear a Machine from status that is gone without a removal; None if status records no Machine.
 
     A later reconcile creates a new one. An Event reports the loss, unless we deleted the Machine to replace
@@ -154,8 +154,9 @@ def _vanished(context: CapiContext) -> Plan | None:
     stored = context.status.provisioning
     if stored is not None and stored.replacing is not None and stored.replacing == recorded.uid:
         return _clear_missing(context, messages.CREATING_REPLACEMENT, ())
-    lost = messages.machine_taken_over if Role.MACHINE in context.foreign else messages.machine_vanished
-    text = lost(recorded.name or "")
+    name = recorded.name or ""
+    is_taken_over = Role.MACHINE in context.foreign
+    text = messages.machine_taken_over(name) if is_taken_over else messages.machine_vanished(name)
     return _clear_missing(context, text, (Event(reasons.MACHINE_MISSING, text),))
 
 
@@ -171,12 +172,12 @@ def _clear_missing(context: CapiContext, message: str, events: tuple[Event, ...]
         clear=True,
         shutdown=None,
         node_ref=None,
-        provisioning=_next_attempt(context),
+        provisioning=_attempt_count_only(context),
         events=events,
     )
 
 
-def _gate(context: CapiContext) -> Plan | None:
+def _wait_for_obstacle(context: CapiContext) -> Plan | None:
     """Return a plan that waits if `obstacle_to_loan` forbids a loan now; else None.
 
     Unless the obstacle is `hands_off`, a name conflict, a missing Cluster and an orphaned Node come first. A
@@ -185,13 +186,16 @@ def _gate(context: CapiContext) -> Plan | None:
     """
     if (obstacle := obstacle_to_loan(context)) is None:
         return None
-    first = (
-        None if obstacle.hands_off else _conflict(context) or _no_cluster(context) or _orphaned_node(context)
-    )
-    return first or _pending(context, obstacle.reason, obstacle.message, if_stalled=obstacle.if_stalled)
+    if not obstacle.hands_off:
+        earlier_plan = (
+            _report_name_conflict(context) or _wait_for_cluster(context) or _remove_orphaned_node(context)
+        )
+        if earlier_plan is not None:
+            return earlier_plan
+    return _pending(context, obstacle.reason, obstacle.message, if_stalled=obstacle.if_stalled)
 
 
-def _conflict(context: CapiContext) -> Plan | None:
+def _report_name_conflict(context: CapiContext) -> Plan | None:
     """Report an object that has our name and is not ours. It is never adopted."""
     if not context.foreign:
         return None
@@ -200,7 +204,7 @@ def _conflict(context: CapiContext) -> Plan | None:
     return _pending(context, reasons.NAME_CONFLICT, text)
 
 
-def _no_cluster(context: CapiContext) -> Plan | None:
+def _wait_for_cluster(context: CapiContext) -> Plan | None:
     """Wait if the Cluster does not exist or could not be read."""
     if context.cluster is not None:
         return None
@@ -212,35 +216,35 @@ def _no_cluster(context: CapiContext) -> Plan | None:
     return _pending(context, reasons.PROVISIONING, messages.cluster_missing(name), if_stalled=RUN_DOCTOR)
 
 
-def _orphaned_node(context: CapiContext) -> Plan | None:
+def _remove_orphaned_node(context: CapiContext) -> Plan | None:
     """Remove the Node of the previous Machine, and clear it from status, before a new Machine is created."""
-    settled = orphaned_node.settle(context)
-    if settled.confirm:
-        return ask(*settled.confirm)
-    if settled.elsewhere or settled.unknown is not None:
+    orphan = orphaned_node.settle(context)
+    if orphan.confirm:
+        return ask(*orphan.confirm)
+    if orphan.elsewhere or orphan.unknown is not None:
         # This machine needs no child cluster to join, so an expired kubeconfig must not prevent it.
-        settled = orphaned_node.Settlement(last_node=context.status.last_node)
-    if settled.pending:
+        orphan = orphaned_node.Settlement(last_node=context.status.last_node)
+    if orphan.pending:
         return _pending(
             context,
             reasons.WAITING_FOR_PREVIOUS,
-            settled.message,
-            if_stalled=settled.if_stalled,
-            groups=settled.groups,
-            events=settled.events,
-            last_node=settled.last_node,
-            node_ref=settled.node_ref,
-            node_removed=settled.condition,
-            wakes=settled.wakes,
+            orphan.message,
+            if_stalled=orphan.if_stalled,
+            groups=orphan.groups,
+            events=orphan.events,
+            last_node=orphan.last_node,
+            node_ref=orphan.node_ref,
+            node_removed=orphan.condition,
+            wakes=orphan.wakes,
         )
-    if (settled.last_node, settled.node_ref) != (context.status.last_node, context.status.node_ref):
+    if (orphan.last_node, orphan.node_ref) != (context.status.last_node, context.status.node_ref):
         # Clear the previous Machine's Node from status before a new Machine exists. A wait goes on.
-        plan = _waits_for_host(context) or _pending(context, reasons.PROVISIONING, messages.CREATING)
-        return attrs.evolve(plan, last_node=settled.last_node, node_ref=None)
+        plan = _wait_for_host(context) or _pending(context, reasons.PROVISIONING, messages.CREATING)
+        return attrs.evolve(plan, last_node=orphan.last_node, node_ref=None)
     return None
 
 
-def _unknown_fields(context: CapiContext) -> Plan | None:
+def _wait_for_spec_check(context: CapiContext) -> Plan | None:
     """Block the create until a new spec has had its dry run, and while the spec has unknown fields."""
     check = context.spec_check
     if check is None or check.lenient:
@@ -250,10 +254,10 @@ def _unknown_fields(context: CapiContext) -> Plan | None:
     if not blocks_creation(check):
         return None
     # The bootstrap object exists if the first dry run got no answer.
-    return _without_objects(context, _pending(context, reasons.UNKNOWN_FIELDS, check.message or ""))
+    return _with_leftover_deleted(context, _pending(context, reasons.UNKNOWN_FIELDS, check.message or ""))
 
 
-def _waits_for_host(context: CapiContext) -> Plan | None:
+def _wait_for_host(context: CapiContext) -> Plan | None:
     """Wait while another machine or infrastructure object uses the same host, or that is unknown."""
     why = context.obs.host_taken
     users = context.obs.host_users
@@ -264,7 +268,7 @@ def _waits_for_host(context: CapiContext) -> Plan | None:
     return _pending(context, reasons.HOST_SHARED, why, if_stalled=messages.CHECK_ADDRESS) if why else None
 
 
-def _waits_for_slot(context: CapiContext) -> Plan | None:
+def _wait_for_slot(context: CapiContext) -> Plan | None:
     """Return a plan that waits while `--max-provisioning` lets no more machines join; else None."""
     if context.obs.slot is Slot.GRANTED:
         return None
@@ -281,29 +285,28 @@ def _create(context: CapiContext) -> Plan | None:
     spec = context.machine.spec
     if spec is None:
         return None
-    read = {Role.BOOTSTRAP: context.bootstrap, Role.INFRASTRUCTURE: context.infrastructure}
+    observed = {Role.BOOTSTRAP: context.bootstrap, Role.INFRASTRUCTURE: context.infrastructure}
     machine = context.machine
     strict = context.spec_check is None or not context.spec_check.lenient
     wanted = creations(machine.metadata, spec, machine.made_of, context.obs.capi_version, strict=strict)
-    elsewhere = orphaned_node.settle(context)
+    orphan = orphaned_node.settle(context)
     overridden = context.target.decider is Decider.OVERRIDE or decided_by_override(context.status)
-    released = reclaim_record(context) is not context.status.reclaim
+    hold_was_released = reclaim_record(context) is not context.status.reclaim
+    cleanup_in_other_cluster = orphan.groups if orphan.elsewhere else ()
+    creates = [required(action) for action in wanted if not isinstance(observed.get(action.role), Present)]
     return _pending(
         context,
         reasons.PROVISIONING,
         messages.CREATING,
-        groups=(
-            *(elsewhere.groups if elsewhere.elsewhere else ()),
-            *(required(action) for action in wanted if not isinstance(read.get(action.role), Present)),
-        ),
+        groups=(*cleanup_in_other_cluster, *creates),
         # Status may name a Node that a user has taken over. It is not the new Machine's.
         node_ref=None,
-        write_status=released or overridden or bool(context.obs.failure or context.status.node_ref),
-        provisioning=_next_attempt(context),
+        write_status=hold_was_released or overridden or bool(context.obs.failure or context.status.node_ref),
+        provisioning=_attempt_count_only(context),
     )
 
 
-def _next_attempt(context: CapiContext) -> Provisioning | None:
+def _attempt_count_only(context: CapiContext) -> Provisioning | None:
     """Return the new `status.provisioning`, which keeps only the count of replaced Machines.
 
     The count makes the wait before each further replacement longer.
@@ -313,17 +316,17 @@ def _next_attempt(context: CapiContext) -> Provisioning | None:
 
 
 WITHOUT_MACHINE: Final = (
-    _unreadable,
-    _refused,
-    _previous_machine,
-    _shutdown_is_over,
-    _vanished,
-    _gate,
-    _conflict,
-    _no_cluster,
-    _orphaned_node,
-    _unknown_fields,
-    _waits_for_host,
-    _waits_for_slot,
+    _wait_if_unreadable,
+    _clean_up_refused_spec,
+    _wait_for_previous_machine,
+    _clear_finished_removal,
+    _clear_vanished_machine,
+    _wait_for_obstacle,
+    _report_name_conflict,
+    _wait_for_cluster,
+    _remove_orphaned_node,
+    _wait_for_spec_check,
+    _wait_for_host,
+    _wait_for_slot,
     _create,
 )

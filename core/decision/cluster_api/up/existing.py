@@ -38,18 +38,22 @@ def keep_machine(
     """
     ready = node is not None and node.ready
     # `stray_nodes.py` cordons a Node that a failed installation has registered.
-    stray = context.joined is not None and not context.joined.provider_id and bool(failure_of(context, capi))
+    node_is_stray = (
+        context.joined is not None and not context.joined.provider_id and bool(failure_of(context, capi))
+    )
     if context.paused_by is not None:
         message = f"{message}; {paused(context.paused_by)}"
     record, events = stale_request(context, capi.metadata.uid)
     if _is_unrecorded(context, capi):
         events = (*events, Event(reasons.ORPHAN_ADOPTED, messages.adopted(capi.metadata.name)))
-    clearing = clear_stale(context, context.joined, capi.metadata.uid) if context.joined is not None else ()
-    actions = machine_actions(context, capi) + clearing
+    stale_request_removal = (
+        clear_stale(context, context.joined, capi.metadata.uid) if context.joined is not None else ()
+    )
+    actions = machine_actions(context, capi) + stale_request_removal
     return Plan(
         state=state,
         reason=reason,
-        message=message + _changed_spec(context, capi),
+        message=message + _edited_fields_suffix(context, capi),
         groups=tuple([best_effort(action) for action in actions]),
         events=events,
         reclaim=record,
@@ -58,7 +62,7 @@ def keep_machine(
         last_node=last_node(context, node),
         node_ref=node_reference(context, node),
         machine_ready=ConditionState(str(ready), reasons.MACHINE_READY if ready else reason, message),
-        closes=stray,
+        closes=node_is_stray,
         wakes=wakes,
     )
 
@@ -73,7 +77,7 @@ def was_ready(context: CapiContext) -> bool:
     return context.status.node_ref is not None and context.status.provisioning is None
 
 
-def _changed_spec(context: CapiContext, capi: CapiMachineView) -> str:
+def _edited_fields_suffix(context: CapiContext, capi: CapiMachineView) -> str:
     """Return a suffix for the message that names the spec fields edited since the Machine was created."""
     fields = drift(context.machine.made_of, capi.metadata.annotations)
     if not fields or not had_node(context, capi):

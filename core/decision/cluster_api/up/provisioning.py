@@ -26,11 +26,13 @@ def plan_up(context: CapiContext) -> Plan:
     other keeps or replaces a running one.
     """
     if (capi := context.running) is None:
-        return next(plan for row in WITHOUT_MACHINE if (plan := row(context)) is not None)
-    return next(plan for row in _WITH_MACHINE if (plan := row(context, capi)) is not None)
+        plans = (step(context) for step in WITHOUT_MACHINE)
+    else:
+        plans = (step(context, capi) for step in _WITH_MACHINE)
+    return next(plan for plan in plans if plan is not None)
 
 
-def _active(context: CapiContext, capi: CapiMachineView) -> Plan | None:
+def _keep_if_ready(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     """Return the plan for a Machine whose Node is Ready; else None."""
     node = value_of(context.node)
     if node is None or not node.ready:
@@ -40,25 +42,31 @@ def _active(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     )
 
 
-def _node_unknown(context: CapiContext, capi: CapiMachineView) -> Plan | None:
+def _report_unreadable_node(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     """Report a Node that could not be read. Change the phase only if the stored one cannot be right."""
     if not isinstance(context.node, Unknown):
         return None
-    why = context.node
+    unknown = context.node
     failure = failure_of(context, capi)
-    text = f"{messages.machine_failed(capi.metadata.name, failure)}; {why.why}" if failure else why.why
-    possible = {Phase.PENDING.value, Phase.ACTIVE.value, *((Phase.ERROR.value,) if failure else ())}
-    state = Existence.JOINED if was_ready(context) else Existence.JOINING
-    plan = keep_machine(
-        context, capi, None, None if context.status.phase in possible else state, why.reason, text
+    text = (
+        f"{messages.machine_failed(capi.metadata.name, failure)}; {unknown.why}" if failure else unknown.why
     )
+    plausible_phases = {Phase.PENDING.value, Phase.ACTIVE.value}
+    if failure:
+        plausible_phases.add(Phase.ERROR.value)
+    state = None
+    if context.status.phase not in plausible_phases:
+        state = Existence.JOINED if was_ready(context) else Existence.JOINING
+    plan = keep_machine(context, capi, node=None, state=state, reason=unknown.reason, message=text)
     return attrs.evolve(
-        plan, machine_ready=ConditionState("Unknown", why.reason, why.why), if_stalled=shared.RUN_DOCTOR
+        plan,
+        machine_ready=ConditionState("Unknown", unknown.reason, unknown.why),
+        if_stalled=shared.RUN_DOCTOR,
     )
 
 
-def _provisioning(context: CapiContext, capi: CapiMachineView) -> Plan:
-    """Return the plan for a Machine whose Node is missing or not Ready. Report a join that times out."""
+def _wait_for_ready_node(context: CapiContext, capi: CapiMachineView) -> Plan:
+    """Return the plan for a Machine whose Node is missing or not Ready."""
     node = value_of(context.node)
     name = capi.metadata.name
     if was_ready(context) and node is not None:
@@ -70,18 +78,24 @@ def _provisioning(context: CapiContext, capi: CapiMachineView) -> Plan:
         text = messages.waiting_for_ready(node.name) if node else messages.waiting_for_node(name)
         plan = keep_machine(context, capi, node, Existence.JOINING, reasons.PROVISIONING, text)
         return attrs.evolve(plan, if_stalled=messages.describe_machine(capi.metadata.namespace, name))
+    return _wait_for_first_node(context, capi)
+
+
+def _wait_for_first_node(context: CapiContext, capi: CapiMachineView) -> Plan:
+    """Return the plan for a Machine whose Node was never seen. Report a join that times out."""
+    name = capi.metadata.name
     started = capi.metadata.created_at
-    due = later(started, context.policy.provisioning_timeout) if started is not None else None
-    if due is not None and context.now >= due:
+    times_out_at = later(started, context.policy.provisioning_timeout) if started is not None else None
+    if times_out_at is not None and context.now >= times_out_at:
         if capi.node_name:
             return _node_not_found(context, capi, Existence.JOINING)
         minutes = int(context.policy.provisioning_timeout.total_seconds() // 60)
         advice = messages.describe_machine(capi.metadata.namespace, name)
         text = with_provider_error(context, f"{messages.no_node(name, minutes, capi.provider_id)} {advice}")
-        return keep_machine(context, capi, node, Existence.JOINING, reasons.PROVISIONING_TIMED_OUT, text)
-    wakes = (due,) if due is not None else ()
+        return keep_machine(context, capi, None, Existence.JOINING, reasons.PROVISIONING_TIMED_OUT, text)
+    wakes = (times_out_at,) if times_out_at is not None else ()
     text = with_provider_error(context, messages.waiting_for_node(name))
-    return keep_machine(context, capi, node, Existence.JOINING, reasons.PROVISIONING, text, wakes)
+    return keep_machine(context, capi, None, Existence.JOINING, reasons.PROVISIONING, text, wakes)
 
 
 def _node_not_found(context: CapiContext, capi: CapiMachineView, state: Existence) -> Plan:
@@ -97,8 +111,8 @@ _WITH_MACHINE: Final = (
     replacement.replace_outdated,
     replacement.replace_incomplete,
     replacement.replace_unhealthy,
-    _active,
+    _keep_if_ready,
     replacement.replace_failed,
-    _node_unknown,
-    _provisioning,
+    _report_unreadable_node,
+    _wait_for_ready_node,
 )

@@ -29,7 +29,7 @@ def replace_displaced(context: CapiContext, capi: CapiMachineView) -> Plan | Non
     if not (user := displaced_by(context)):
         return None
     text = messages.replacing_displaced(capi.metadata.name, user)
-    return _replace(context, capi, _keep(context, capi, reasons.HOST_SHARED, text), at_once=True)
+    return _replace(context, capi, _keep_and_report(context, capi, reasons.HOST_SHARED, text), at_once=True)
 
 
 def replace_outdated(context: CapiContext, capi: CapiMachineView) -> Plan | None:
@@ -41,7 +41,7 @@ def replace_outdated(context: CapiContext, capi: CapiMachineView) -> Plan | None
     if not fields or _may_have_joined(context, capi) or context.paused_by is not None:
         return None
     text = messages.replacing_machine(capi.metadata.name, fields)
-    return _replace(context, capi, _keep(context, capi, reasons.PROVISIONING, text), at_once=True)
+    return _replace(context, capi, _keep_and_report(context, capi, reasons.PROVISIONING, text), at_once=True)
 
 
 def replace_incomplete(context: CapiContext, capi: CapiMachineView) -> Plan | None:
@@ -54,10 +54,12 @@ def replace_incomplete(context: CapiContext, capi: CapiMachineView) -> Plan | No
         return None
     if context.foreign or context.machine.spec is None:
         return None  # no new Machine could be created
-    if (deleted := next((part for part, seen in missing.items() if seen.live), None)) is None:
+    proven_missing = [part for part, absence in missing.items() if absence.live]
+    if not proven_missing:
         return ask(*missing)
-    text = messages.replacing_incomplete(capi.metadata.name, Role[deleted.name].value)
-    return _replace(context, capi, _keep(context, capi, reasons.PROVISIONING, text), at_once=True)
+    role = Role[proven_missing[0].name]
+    text = messages.replacing_incomplete(capi.metadata.name, role.value)
+    return _replace(context, capi, _keep_and_report(context, capi, reasons.PROVISIONING, text), at_once=True)
 
 
 def replace_unhealthy(context: CapiContext, capi: CapiMachineView) -> Plan | None:
@@ -66,17 +68,21 @@ def replace_unhealthy(context: CapiContext, capi: CapiMachineView) -> Plan | Non
     If its Node was never Ready, this counts as a failed join, and the replacement has a back-off.
     """
     # Our own annotation comes from the drain.
-    exempt = capi.metadata.annotations.get(SKIP_REMEDIATION, FIELD_MANAGER) != FIELD_MANAGER
-    if not capi.unhealthy or context.paused_by is not None or exempt:
+    user_skips_remediation = capi.metadata.annotations.get(SKIP_REMEDIATION, FIELD_MANAGER) != FIELD_MANAGER
+    if not capi.unhealthy or context.paused_by is not None or user_skips_remediation:
         return None
     name = capi.metadata.name
     stored = context.status.provisioning
     # `provisioning.startedAt` is set only for a Machine whose Node was never Ready.
     if had_node(context, capi) and (stored is None or stored.started_at is None):
         text = messages.replacing_unhealthy(name, capi.unhealthy)
-        return _replace(context, capi, _keep(context, capi, reasons.MACHINE_UNHEALTHY, text), at_once=True)
+        return _replace(
+            context, capi, _keep_and_report(context, capi, reasons.MACHINE_UNHEALTHY, text), at_once=True
+        )
     text = with_provider_error(context, messages.health_check_failed(name, capi.unhealthy))
-    return _replace(context, capi, _keep(context, capi, reasons.PROVISIONING_TIMED_OUT, text), at_once=False)
+    return _replace(
+        context, capi, _keep_and_report(context, capi, reasons.PROVISIONING_TIMED_OUT, text), at_once=False
+    )
 
 
 def replace_failed(context: CapiContext, capi: CapiMachineView) -> Plan | None:
@@ -88,7 +94,7 @@ def replace_failed(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     if not failure or isinstance(context.obs.node, Unknown):
         return None
     text = messages.machine_failed(capi.metadata.name, failure)
-    plan = _keep(context, capi, reasons.MACHINE_CREATION_FAILED, text, Existence.FAILING)
+    plan = _keep_and_report(context, capi, reasons.MACHINE_CREATION_FAILED, text, Existence.FAILING)
     return plan if _may_have_joined(context, capi) else _replace(context, capi, plan, at_once=False)
 
 
@@ -107,7 +113,7 @@ def _may_have_joined(context: CapiContext, capi: CapiMachineView) -> bool:
     return had_node(context, capi) or (isinstance(context.node, Unknown) and exists)
 
 
-def _keep(
+def _keep_and_report(
     context: CapiContext,
     capi: CapiMachineView,
     reason: str,
@@ -124,18 +130,10 @@ def _replace(context: CapiContext, capi: CapiMachineView, plan: Plan, *, at_once
     The wait doubles with each attempt. With `at_once`, there is no wait.
     """
     stored = context.status.provisioning or Provisioning()
-    uid = capi.metadata.uid
     if context.paused_by is not None:
         return plan
-    if stored.replacing != uid or stored.not_before is None:
-        entry = Provisioning(attempt=stored.attempt, replacing=uid, not_before=context.now)
-        if at_once:
-            return attrs.evolve(plan, provisioning=entry)
-        attempt = max(0, stored.attempt or 0) + 1
-        delay = min(context.policy.replace_after * 2 ** min(attempt - 1, 16), context.policy.replace_at_most)
-        due = later(context.now, delay)
-        entry = attrs.evolve(entry, started_at=capi.metadata.created_at, attempt=attempt, not_before=due)
-        return attrs.evolve(plan, provisioning=entry, wakes=(due,))
+    if stored.replacing != capi.metadata.uid or stored.not_before is None:
+        return _record_replacement(context, capi, plan, stored, at_once=at_once)
     plan = attrs.evolve(plan, provisioning=stored)
     if not at_once and context.now < stored.not_before:
         return attrs.evolve(plan, wakes=(stored.not_before,))
@@ -146,3 +144,19 @@ def _replace(context: CapiContext, capi: CapiMachineView, plan: Plan, *, at_once
         deletion = required(Delete(role=Role.MACHINE, target=reference(capi)))
         return attrs.evolve(plan, groups=(*plan.groups, deletion))
     return attrs.evolve(plan, replace=True)
+
+
+def _record_replacement(
+    context: CapiContext, capi: CapiMachineView, plan: Plan, stored: Provisioning, *, at_once: bool
+) -> Plan:
+    """Extend a plan, so that `status.provisioning` says which Machine is replaced, and when."""
+    entry = Provisioning(attempt=stored.attempt, replacing=capi.metadata.uid, not_before=context.now)
+    if at_once:
+        return attrs.evolve(plan, provisioning=entry)
+    earlier_attempts = max(0, stored.attempt or 0)
+    delay = min(context.policy.replace_after * 2 ** min(earlier_attempts, 16), context.policy.replace_at_most)
+    replace_at = later(context.now, delay)
+    entry = attrs.evolve(
+        entry, started_at=capi.metadata.created_at, attempt=earlier_attempts + 1, not_before=replace_at
+    )
+    return attrs.evolve(plan, provisioning=entry, wakes=(replace_at,))
