@@ -35,19 +35,25 @@ class Ends:
     keeping: bool = False
 
     @property
-    def owner_event(self) -> str:
-        """What lets the host be lent again, for a table: the owner's absence or chosen time; else empty."""
+    def owner_condition_text(self) -> str:
+        """A phrase for what the owner does to end the cause; empty if the owner has no part in that.
+
+        It is "the owner has been away for 30m", or "the time that the owner has named".
+        """
         if self.absence:
             return messages.away(self.absence.text)
-        return messages.NAMED_TIME if self.keeping else ""
+        if self.keeping:
+            return messages.NAMED_TIME
+        return ""
 
     @property
     def by_owner(self) -> str:
-        """The owner's part in ending the cause, to complete the words "this ends"; empty if there is none.
-
-        An example is "when the owner has been away for 30m".
-        """
-        return self.owner_event and f"{'when' if self.absence else 'at'} {self.owner_event}"
+        """`owner_condition_text` after "when" or "at", to complete the words "this ends"; or empty."""
+        if self.absence:
+            return f"when {self.owner_condition_text}"
+        if self.keeping:
+            return f"at {self.owner_condition_text}"
+        return ""
 
     @property
     def reason_for_host(self) -> str | None:
@@ -55,7 +61,9 @@ class Ends:
 
         Borrowers can read Nodes, so the request's own reason, which may name a program, is left out.
         """
-        return PRESENCE_REASON if self.absence else KEEP_REASON if self.keeping else None
+        if self.absence:
+            return PRESENCE_REASON
+        return KEEP_REASON if self.keeping else None
 
 
 def ends_of_hold(machine: MachineView, reason: str | None) -> Ends:
@@ -79,10 +87,10 @@ def is_released(machine: MachineView, now: datetime) -> bool:
     stored = machine.status.reclaim
     if stored is None or stored.state is not ReclaimState.HELD:
         return False
-    named = machine.metadata.annotations.get(RECLAIM_RELEASE)
+    release_annotation = machine.metadata.annotations.get(RECLAIM_RELEASE)
     ends = ends_of_hold(machine, stored.reason)
     return (
-        (stored.observed_at is not None and named == format_instant(stored.observed_at))
+        (stored.observed_at is not None and release_annotation == format_instant(stored.observed_at))
         or not machine.intent.enabled
         or (ends.at is not None and now >= ends.at)
         or (ends.next_window and stored.window_opened_at is not None)
@@ -96,5 +104,6 @@ def follow_host(machine: MachineView, host: HostReport, hold: Reclaim, now: date
     The next reconcile finds that field in status, and releases the hold.
     """
     ends = ends_of_hold(machine, hold.reason)
-    done = (ends.absence and host.is_away) or (ends.keeping and host.is_read and host.kept_until is None)
-    return attrs.evolve(hold, owner_done_at=now) if done else hold
+    owner_has_left = ends.absence and host.is_away
+    keep_has_ended = ends.keeping and host.is_read and host.kept_until is None
+    return attrs.evolve(hold, owner_done_at=now) if owner_has_left or keep_has_ended else hold

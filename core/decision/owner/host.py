@@ -35,11 +35,13 @@ SILENT: Final = HostReport()
 
 def last_report(machine: MachineView, now: datetime) -> HostReport:
     """Return the last known report, rebuilt from status, for a Node that cannot be read."""
-    until = stored_keeping(machine)
+    kept_until = stored_keeping(machine)
+    if kept_until is not None and now >= kept_until:
+        kept_until = None
     intent = machine.intent
-    waits = intent.away_for is not None and machine.status.decided_by == Decider.OWNER.value
-    why = messages.unknown(intent.node_name) if waits else ""
-    return HostReport(until if until and now < until else None, why)
+    waits_for_owner = intent.away_for is not None and machine.status.decided_by == Decider.OWNER.value
+    why = messages.unknown(intent.node_name) if waits_for_owner else ""
+    return HostReport(kept_until=kept_until, waiting=why)
 
 
 def stored_keeping(machine: MachineView) -> datetime | None:
@@ -52,7 +54,8 @@ def stored_keeping(machine: MachineView) -> datetime | None:
         return status.kept_until
     scheduled = condition(status.conditions, reasons.SCHEDULED)
     record = status.reclaim
-    held = record is not None and record.state is not None and cause_in(record.reason) is RequestCause.KEEPING
-    return (
-        status.next_transition if held or (scheduled and scheduled.reason == reasons.KEPT_BY_OWNER) else None
+    is_reclaimed_for_keep = (
+        record is not None and record.state is not None and cause_in(record.reason) is RequestCause.KEEPING
     )
+    is_reported_as_kept = scheduled is not None and scheduled.reason == reasons.KEPT_BY_OWNER
+    return status.next_transition if is_reclaimed_for_keep or is_reported_as_kept else None

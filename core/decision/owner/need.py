@@ -41,7 +41,7 @@ class OwnerNeed(NamedTuple):
     @property
     def after_release(self) -> str:
         """The causes that remain after an operator releases the hold, in words; empty without any."""
-        return "; ".join([it.message for it in (self.keeping, self.presence) if it])
+        return "; ".join([cause.message for cause in (self.keeping, self.presence) if cause])
 
     @property
     def reason(self) -> str:
@@ -51,7 +51,9 @@ class OwnerNeed(NamedTuple):
 
 def not_before(kept_until: datetime | None, at: datetime | None) -> datetime | None:
     """Return `at`, postponed to the end of the owner's keep if that is later; None if `at` is None."""
-    return at and max(at, kept_until or at)
+    if at is None or kept_until is None:
+        return at
+    return max(at, kept_until)
 
 
 def loan_after_keep(
@@ -70,8 +72,10 @@ def loan_after_keep(
     at = not_before(kept_until, at)
     if at is None or kept_until is None:
         return at
-    is_offered = (changes_at is None or at < changes_at) if is_active else at == changes_at
-    return at if is_offered else None
+    if is_active:
+        is_still_active = changes_at is None or at < changes_at
+        return at if is_still_active else None
+    return at if at == changes_at else None
 
 
 def need_of(machine: MachineView, host: HostReport, requested: Request | None, now: datetime) -> OwnerNeed:
@@ -81,9 +85,10 @@ def need_of(machine: MachineView, host: HostReport, requested: Request | None, n
     reclaim = keeping = presence = None
     if requested is not None:
         reclaim = OwnerCause(messages.requested(requested.reason), ends_of_hold(machine, requested.reason))
-    elif record is not None and (in_progress(record) or (held(record) and not is_released(machine, now))):
-        text = reclaim_in_progress(record.reason) if in_progress(record) else reclaim_held(record.reason)
-        reclaim = OwnerCause(text, ends_of_hold(machine, record.reason))
+    elif record is not None and in_progress(record):
+        reclaim = OwnerCause(reclaim_in_progress(record.reason), ends_of_hold(machine, record.reason))
+    elif record is not None and held(record) and not is_released(machine, now):
+        reclaim = OwnerCause(reclaim_held(record.reason), ends_of_hold(machine, record.reason))
     if (until := host.kept_until) is not None:
         keeping = OwnerCause(messages.kept(intent.node_name, until), Ends(at=until))
     if intent.away_for is not None and (keeping or host.waiting):

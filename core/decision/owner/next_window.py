@@ -25,30 +25,30 @@ def follow_provider(context: ReconcileContext, hold: Reclaim) -> Reclaim:
     """
     if context.machine.intent.rejoin is not Rejoin.NEXT_WINDOW:
         return attrs.evolve(hold, inactive_since=None, window_opened_at=None)
-    since = hold.inactive_since
+    inactive_since = hold.inactive_since
     active = context.verdict.active
     if active is False:
-        return attrs.evolve(hold, inactive_since=since or _inactive_since(context, hold))
-    if since is None or (active is None and context.spot.resolved):
-        # In the second case, the answer is stale for a moment after an edit.
+        return attrs.evolve(hold, inactive_since=inactive_since or _estimate_inactive_since(context, hold))
+    is_stale_after_edit = active is None and context.spot.resolved
+    if inactive_since is None or is_stale_after_edit:
         return hold
-    until = _changed_after(context, since) or context.now
-    if until - since < LEAST_GAP:
+    inactive_until = _provider_transition_after(context, inactive_since) or context.now
+    if inactive_until - inactive_since < LEAST_GAP:
         return attrs.evolve(hold, inactive_since=None)
-    return attrs.evolve(hold, window_opened_at=until) if active else hold
+    return attrs.evolve(hold, window_opened_at=inactive_until) if active else hold
 
 
-def _inactive_since(context: ReconcileContext, hold: Reclaim) -> datetime:
+def _estimate_inactive_since(context: ReconcileContext, hold: Reclaim) -> datetime:
     """Return the best estimate of when the provider became inactive.
 
     `rejoin: NextWindow` ends a hold only after a long enough inactive time, which counts from then.
     """
     spot = context.spot
     seen = spot.last_transition_time if spot.ignored_answer is None else None
-    return _changed_after(context, hold.observed_at or context.now) or seen or context.now
+    return _provider_transition_after(context, hold.observed_at or context.now) or seen or context.now
 
 
-def _changed_after(context: ReconcileContext, after: datetime) -> datetime | None:
+def _provider_transition_after(context: ReconcileContext, after: datetime) -> datetime | None:
     """Return the provider's `lastTransitionTime` if it lies between `after` and now; else None.
 
     It is better than our own time, because the controller may have been down at the change.

@@ -53,15 +53,15 @@ def _copy_on(machine: MachineView) -> _Copy | None:
     meta = machine.metadata
     if (text := meta.annotations.get(RECLAIM_HOLD)) is None:
         return None
-    copy = _read(text)
+    copy = _parse_copy(text)
     if copy.machine in (None, meta.key) or machine.spec is None:
         return copy
     # A move may change the namespace. Without an address, only the name tells the host.
-    same = copy.host == machine.host if copy.host else str(copy.machine).endswith(f"/{meta.name}")
-    return copy if same else None
+    is_same_host = copy.host == machine.host if copy.host else str(copy.machine).endswith(f"/{meta.name}")
+    return copy if is_same_host else None
 
 
-def _read(text: str) -> _Copy:
+def _parse_copy(text: str) -> _Copy:
     """Parse the JSON of a hold's annotation. Damaged text gives an empty copy, which is still a hold."""
     try:
         return decode(json.loads(text), _Copy)
@@ -76,13 +76,18 @@ def restored_hold(context: ReconcileContext) -> Reclaim | None:
     """
     if reclaims.held(context.status.reclaim) or reclaims.in_progress(context.status.reclaim):
         return None
-    own = _copy_on(context.machine)
+    on_machine = _copy_on(context.machine)
     text = context.hold_on_host
-    of_host = _read(text) if text is not None else None
-    if of_host is not None:
-        reason = ends_of_hold(context.machine, of_host.reason).reason_for_host
-        of_host = attrs.evolve(of_host, reason=reason or messages.HELD_BY_NODE)
-    return next(filter(None, (_hold_from(context, copy) for copy in (own, of_host) if copy)), None)
+    on_node = _parse_copy(text) if text is not None else None
+    if on_node is not None:
+        reason = ends_of_hold(context.machine, on_node.reason).reason_for_host
+        on_node = attrs.evolve(on_node, reason=reason or messages.HELD_BY_NODE)
+    for copy in (on_machine, on_node):
+        if copy is None:
+            continue
+        if hold := _hold_from(context, copy):
+            return hold
+    return None
 
 
 def copy_for_host(context: ReconcileContext, record: Reclaim | None) -> str | None:

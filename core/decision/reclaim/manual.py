@@ -53,7 +53,8 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         return None
     ends = ends_of_hold(machine, stored.reason)
     kept_until = stored_keeping(machine)
-    named = f" ({format_instant(kept_until)})" if kept_until is not None and ends.keeping else ""
+    keep_end_suffix = f" ({format_instant(kept_until)})" if kept_until is not None and ends.keeping else ""
+    only_keep_ends_hold = ends.keeping and not (ends.at or ends.next_window)
     return ReclaimedMachine(
         namespace=meta.namespace,
         name=meta.name,
@@ -63,9 +64,9 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         until=ends.at,
         running_pods=stored.running_pods or (),
         next_window=ends.next_window,
-        ends=ends.by_owner + named,
-        owner_event=ends.owner_event + named,
-        kept_until=None if ends.keeping and not (ends.at or ends.next_window) else kept_until,
+        ends=ends.by_owner + keep_end_suffix,
+        owner_event=ends.owner_condition_text + keep_end_suffix,
+        kept_until=None if only_keep_ends_hold else kept_until,
         release=format_instant(stored.observed_at),
     )
 

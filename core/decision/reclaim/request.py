@@ -50,13 +50,13 @@ def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | Non
     if status.node_ref is not None:
         return False
     created = capi.metadata.created_at if capi is not None else status.last_scheduled_time
-    asked = request.at
-    if created is None or asked is None or asked >= created:
+    requested_at = request.at
+    if created is None or requested_at is None or requested_at >= created:
         return False
     record = status.reclaim
-    recorded = status.machine_ref
-    uid = capi.metadata.uid if capi is not None else recorded.uid if recorded is not None else None
-    if record is not None and record.stale_cleared_for == uid:
+    recorded_uid = status.machine_ref.uid if status.machine_ref is not None else None
+    machine_uid = capi.metadata.uid if capi is not None else recorded_uid
+    if record is not None and record.stale_cleared_for == machine_uid:
         return record.requested_at == request.requested_at
     return _had_earlier_machine(status, request.node_uid)
 
@@ -79,7 +79,9 @@ def may_be_handled(request: Request, stored: Reclaim | None) -> bool:
     second reclaim.
     """
     held_at = stored.history[-1].held_at if stored is not None and stored.history else None
-    return held_at is not None and (request.at or held_at) <= held_at
+    if held_at is None:
+        return False
+    return request.at is None or request.at <= held_at
 
 
 def is_awaited(machine: MachineView) -> bool:
@@ -101,9 +103,11 @@ def received_at(machine: MachineView, node: NodeView, now: datetime) -> datetime
     """
     status = machine.status
     since = node.requested_at
-    starts = (machine.metadata.created_at, status.last_scheduled_time)
-    lent = status.machine_ref or status.lent_since
-    if since is None or lent is None or since < max(filter(None, starts), default=since):
+    has_loan = status.machine_ref is not None or status.lent_since is not None
+    if since is None or not has_loan:
+        return None
+    loan_starts = (machine.metadata.created_at, status.last_scheduled_time)
+    if any(start is not None and since < start for start in loan_starts):
         return None
     if machine.metadata.generation != status.observed_generation:
         # The edit may have enabled reclaims.
@@ -146,7 +150,10 @@ def hold(stored: Reclaim, now: datetime, rejoin_after: timedelta | None, repeats
         if ended is not None and (stored.observed_at or now) - ended < _REPEATED_WITHIN:
             repeats = (last.repeats or 0) + 1
     record = ReclaimRecord(
-        observed_at=stored.observed_at, held_at=now, reason=stored.reason, repeats=_bounded(repeats) or None
+        observed_at=stored.observed_at,
+        held_at=now,
+        reason=stored.reason,
+        repeats=_capped_repeats(repeats) or None,
     )
     return attrs.evolve(
         stored,
@@ -156,7 +163,7 @@ def hold(stored: Reclaim, now: datetime, rejoin_after: timedelta | None, repeats
     )
 
 
-def _bounded(repeats: int | None) -> int:
+def _capped_repeats(repeats: int | None) -> int:
     """Return the number of doublings of a hold, limited to a range in which the duration cannot overflow."""
     return max(0, min(repeats or 0, _MOST_REPEATS))
 
@@ -165,7 +172,7 @@ def _hold_end(record: ReclaimRecord, rejoin_after: timedelta | None) -> datetime
     """Return when `rejoinAfter` ends a hold. Each repeat doubles it, up to the longest duration."""
     if rejoin_after is None or record.held_at is None:
         return None
-    if repeats := _bounded(record.repeats):
+    if repeats := _capped_repeats(record.repeats):
         rejoin_after = max(rejoin_after, _LEAST_BACK_OFF) * 2**repeats
     return later(record.held_at, min(rejoin_after, timedelta(seconds=LIMIT_SECONDS)))
 
