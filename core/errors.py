@@ -7,42 +7,42 @@ import math
 from collections.abc import Mapping
 from typing import Any
 
-_EXACT = 2**53
+_MAX_EXACT_INTEGER = 2**53
 """Every JSON reader keeps integers exact up to here."""
-_SHOWN = 120
+_MAX_SHOWN_LENGTH = 120
 """Characters of a refused value in a message; a 2 MB list must not become a 2 MB message."""
 
 
-_FIELD = 500
+_MAX_FIELD_LENGTH = 500
 """Characters of a field path in a message; a key may be as long as the file."""
-_LARGE = 100_000
+_MAX_NESTED_VALUES = 100_000
 """A container with more nested values than this is not shown by its repr."""
 
 
 def shown(value: object) -> str:
     """Return the repr of `value` for a message, shortened."""
-    part = value[: _SHOWN + 1] if isinstance(value, str | bytes | list) else value
+    part = value[: _MAX_SHOWN_LENGTH + 1] if isinstance(value, str | bytes | list) else value
     try:
         text = "" if is_large(part) else repr(part)
     except (RecursionError, ValueError):  # nested too deep, or an integer of thousands of digits
         text = ""
     if not text:
         return f"a {type(value).__name__} too large to show"
-    return text if len(text) <= _SHOWN else f"{text[:_SHOWN]}..."
+    return text if len(text) <= _MAX_SHOWN_LENGTH else f"{text[:_MAX_SHOWN_LENGTH]}..."
 
 
 def is_large(value: object) -> bool:
     """Whether `value` has too many nested values for a repr. YAML aliases can repeat a list exponentially."""
-    waiting = [value]
-    seen = 0
-    while waiting and seen <= _LARGE:
-        node = waiting.pop()
-        seen += 1
+    unvisited = [value]
+    count = 0
+    while unvisited and count <= _MAX_NESTED_VALUES:
+        node = unvisited.pop()
+        count += 1
         if isinstance(node, Mapping):
-            waiting.extend(node.values())
+            unvisited.extend(node.values())
         elif isinstance(node, list | tuple | set | frozenset):
-            waiting.extend(node)
-    return seen > _LARGE
+            unvisited.extend(node)
+    return count > _MAX_NESTED_VALUES
 
 
 def plain(value: object) -> str | int | float | bool | None:
@@ -53,10 +53,10 @@ def plain(value: object) -> str | int | float | bool | None:
     if value is None or isinstance(value, bool):
         return value
     if isinstance(value, int):
-        return value if abs(value) <= _EXACT else shown(value)
+        return value if abs(value) <= _MAX_EXACT_INTEGER else shown(value)
     if isinstance(value, float):
         return value if math.isfinite(value) else shown(value)
-    return value if isinstance(value, str) and len(value) <= _SHOWN else shown(value)
+    return value if isinstance(value, str) and len(value) <= _MAX_SHOWN_LENGTH else shown(value)
 
 
 class FivespotError(Exception):
@@ -90,7 +90,7 @@ class InvalidSpec(FivespotError):  # noqa: N818 - the design's public name; it s
         self.remedy = remedy
 
     def __str__(self) -> str:
-        where = f"{self.field[:_FIELD]}: " if self.field else ""
+        where = f"{self.field[:_MAX_FIELD_LENGTH]}: " if self.field else ""
         return f"{where}{shown(self.value)} is refused: {self.remedy}"
 
     def __repr__(self) -> str:
@@ -98,9 +98,10 @@ class InvalidSpec(FivespotError):  # noqa: N818 - the design's public name; it s
 
     def below(self, parent: str) -> "InvalidSpec":
         """Return the error with `parent` before its field (`spec` and `enabled` give `spec.enabled`)."""
-        glue = "" if not self.field or self.field.startswith("[") or not parent else "."
-        kind = InvalidType if isinstance(self, TypeError) else InvalidSpec
-        return kind(f"{parent}{glue}{self.field}", self.value, self.remedy)
+        needs_dot = parent and self.field and not self.field.startswith("[")
+        path = f"{parent}.{self.field}" if needs_dot else f"{parent}{self.field}"
+        error_class = InvalidType if isinstance(self, TypeError) else InvalidSpec
+        return error_class(path, self.value, self.remedy)
 
 
 class InvalidType(InvalidSpec, TypeError):  # noqa: N818 - as InvalidSpec

@@ -14,7 +14,7 @@ _COMMAND: Final = re.compile(
 """A command that the user may copy. It ends with its line, its clause or its backticks."""
 _COLUMN: Final = re.compile(r"\S  +(?=\S)")
 _CONTINUED: Final = " \\"
-_DEEPER: Final = 4
+_EXTRA_INDENT: Final = 4
 
 
 class FoldedRow(NamedTuple):
@@ -26,6 +26,14 @@ class FoldedRow(NamedTuple):
     after: str = ""
 
 
+class _Part(NamedTuple):
+    """A range of a line that must not be split. If `command_continues`, the next part is of its command."""
+
+    start: int
+    end: int
+    command_continues: bool = False
+
+
 def rows_of(line: str, width: int) -> list[FoldedRow]:
     """Split a line of output into rows of at most `width` characters, so that a terminal breaks no word.
 
@@ -34,24 +42,28 @@ def rows_of(line: str, width: int) -> list[FoldedRow]:
     """
     if len(line.rstrip()) <= width:
         return [FoldedRow("", 0, len(line))]
-    column = max((found.end() for found in _COLUMN.finditer(line)), default=0)
+    last_column = max((gap.end() for gap in _COLUMN.finditer(line)), default=0)
     # Further rows begin below the last column of a table. If that is too narrow, the cell begins a row.
-    is_wide = 0 < column <= width // 2
-    indent = column if is_wide else min(len(line) - len(line.lstrip()) + _DEEPER, width // 2)
+    column_has_room = 0 < last_column <= width // 2
+    line_indent = len(line) - len(line.lstrip())
+    indent = last_column if column_has_room else min(line_indent + _EXTRA_INDENT, width // 2)
     rows = list[FoldedRow]()
-    before = ""
-    start = 0
-    end = 0
+    padding = ""
+    row_start = 0
+    row_end = 0
     in_command = False
-    for first, last, continues in _words(line, width - indent):
-        mark = len(_CONTINUED) if continues else 0
-        if end > start and (len(before) + last - start + mark > width or (first == column and not is_wide)):
-            rows.append(FoldedRow(before, start, end, _CONTINUED if in_command else ""))
-            before = " " * max(0, min(indent, width - (last - first) - mark))
-            start = first
-        end = last
-        in_command = continues
-    return [*rows, FoldedRow(before, start, end)]
+    for part in _unbreakable_parts(line, width - indent):
+        backslash_width = len(_CONTINUED) if part.command_continues else 0
+        overflows = len(padding) + part.end - row_start + backslash_width > width
+        begins_narrow_cell = part.start == last_column and not column_has_room
+        if row_end > row_start and (overflows or begins_narrow_cell):
+            rows.append(FoldedRow(padding, row_start, row_end, _CONTINUED if in_command else ""))
+            spare_width = width - (part.end - part.start) - backslash_width
+            padding = " " * max(0, min(indent, spare_width))
+            row_start = part.start
+        row_end = part.end
+        in_command = part.command_continues
+    return [*rows, FoldedRow(padding, row_start, row_end)]
 
 
 def folded(text: str, width: int) -> str:
@@ -65,30 +77,34 @@ def folded(text: str, width: int) -> str:
 
 def folded_comments(text: str, width: int) -> str:
     """Return YAML with its comment lines wrapped to `width` characters. Other lines are unchanged."""
-    return "\n".join(
-        "\n".join(f"# {row}" for row in folded(line[2:], width - 2).split("\n")) if line[:2] == "# " else line
-        for line in text.split("\n")
-    )
+    lines = list[str]()
+    for line in text.split("\n"):
+        if line.startswith("# "):
+            lines += [f"# {row}" for row in folded(line[2:], width - 2).split("\n")]
+        else:
+            lines.append(line)
+    return "\n".join(lines)
 
 
-def _words(line: str, room: int) -> Iterator[tuple[int, int, bool]]:
-    """Yield `(start, end, continues)` for each part of the line that must not be split.
-
-    A part is a word, or a whole shell command that fits into `room` characters. `continues` is true if the
-    next part belongs to the same command.
-    """
-    at = 0
-    for found in _COMMAND.finditer(line):
-        start, end = found.span("command")
+def _unbreakable_parts(line: str, room: int) -> Iterator[_Part]:
+    """Yield the words of a line. A shell command that fits into `room` characters is one part."""
+    position = 0
+    for command in _COMMAND.finditer(line):
         # Punctuation stays with the command.
-        start = max(at, line.rfind(" ", 0, start) + 1)
-        end = at_blank if (at_blank := line.find(" ", end)) >= 0 else len(line)
-        if end <= at:
+        blank_before = line.rfind(" ", 0, command.start("command"))
+        blank_after = line.find(" ", command.end("command"))
+        start = max(position, blank_before + 1)
+        end = blank_after if blank_after >= 0 else len(line)
+        if end <= position:
             continue
-        yield from ((*word.span(), False) for word in _WORD.finditer(line, at, start))
-        words = [word.span() for word in _SHELL_WORD.finditer(line, start, end)]
+        for word in _WORD.finditer(line, position, start):
+            yield _Part(word.start(), word.end())
+        words = list(_SHELL_WORD.finditer(line, start, end))
         if end - start <= room:
-            words = [(words[0][0], words[-1][1])]
-        yield from ((*word, word is not words[-1]) for word in words)
-        at = end
-    yield from ((*word.span(), False) for word in _WORD.finditer(line, at))
+            yield _Part(words[0].start(), words[-1].end())
+        else:
+            for word in words:
+                yield _Part(word.start(), word.end(), command_continues=word is not words[-1])
+        position = end
+    for word in _WORD.finditer(line, position):
+        yield _Part(word.start(), word.end())

@@ -31,8 +31,8 @@ def one_line(said: str, most: int | None = None) -> str:
         most: maximum length in characters; a longer text is cut and ends in `...`. None for no limit.
     """
     # Clean only the beginning, since the text may be a megabyte.
-    few = said if most is None else said[: 2 * most]
-    line = " ".join("".join(letter if letter.isprintable() else " " for letter in few).split())
+    beginning = said if most is None else said[: 2 * most]
+    line = " ".join("".join(letter if letter.isprintable() else " " for letter in beginning).split())
     return line if most is None or len(line) <= most else f"{line[: most - 3]}..."
 
 
@@ -49,7 +49,10 @@ def warning(text: str) -> str:
 
 def counted(count: int, one: str, many: str | None = None) -> str:
     """Return a count with its noun: `1 machine`, `2 machines`. `many` is an irregular plural."""
-    return f"{count} {one if count == 1 else many or f'{one}s'}"
+    if count == 1:
+        return f"{count} {one}"
+    plural = many or f"{one}s"
+    return f"{count} {plural}"
 
 
 def listed(names: Collection[str], limit: int = 3) -> str:

@@ -24,8 +24,10 @@ _UNIT_WORD: Final = re.compile(r"(?<=[0-9]) ?(week|day|hour|hr|minute|min|second
 _SPAN: Final = re.compile(
     r"\+?" + "".join(rf"(?:([0-9]{{1,6}}(?:\.[0-9]{{1,6}})?){unit} ?)?" for unit in _UNITS)
 )
-_NAMES: Final = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
-_WEEKDAYS: Final = {name[:end]: number for number, name in enumerate(_NAMES) for end in (None, 5, 4, 3)}
+_WEEKDAY_NAMES: Final = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
+_WEEKDAYS: Final = {
+    name[:end]: number for number, name in enumerate(_WEEKDAY_NAMES) for end in (None, 5, 4, 3)
+}
 _NEAR_DAYS: Final = {"yesterday": -1, "today": 0, "tomorrow": 1}
 _TIME: Final = re.compile(
     rf"""(?: (?P<word>{"|".join([*_WEEKDAYS, *_NEAR_DAYS])}) (?:,?[ ]|$) )?
@@ -103,8 +105,9 @@ class TypedTime:
         try:
             if self.span is not None:
                 return now if self.text.lower() == "now" else after + self.span
-            places = [self.zone] if self.zone or not zones else [zone(name) for name in zones]
-            instants = {self._in_zone(place, now, after) for place in places}
+            uses_schedule_zones = zones and not self.zone
+            places = [zone(name) for name in zones] if uses_schedule_zones else [self.zone]
+            instants = {self._instant_in_zone(place, now, after) for place in places}
         except OverflowError:
             raise InvalidSpec("", self.text, "it is outside the years 1 to 9999") from None
         if len(instants) > 1:
@@ -115,29 +118,38 @@ class TypedTime:
             raise InvalidSpec("", self.text, remedy)
         return instants.pop()
 
-    def _in_zone(self, place: tzinfo | None, now: datetime, after: datetime) -> datetime:
+    def _instant_in_zone(self, place: tzinfo | None, now: datetime, after: datetime) -> datetime:
         """Return the instant in the zone `place`. Raise InvalidSpec if a clock change skips or repeats it.
 
-        Without a date, the typed time means the first matching one after `after`. A `self.day` that is a
-        number counts days from `now`, as for `tomorrow`. A `place` of None is the operating system's zone.
+        A `place` of None is the operating system's zone.
         """
-        if self.day is None:
-            day = after.astimezone(place).date()
-            while self.weekday not in (None, day.weekday()) or max(self._readings(day, place)) <= after:
-                day += _DAY
-        else:
-            day = self.day if isinstance(self.day, date) else now.astimezone(place).date() + self.day * _DAY
-        first, second = self._readings(day, place)
-        if first != second:
-            twice = first.astimezone(place).time() == second.astimezone(place).time()
-            how = "is ambiguous: the clock shows it twice" if twice else "does not exist: the clock skips it"
-            either = " or ".join(at.astimezone(place).isoformat() for at in sorted((first, second)))
-            raise InvalidSpec(
-                "", self.text, f"in {place or 'the local zone'}, this time {how}; write {either}"
-            )
-        return first
+        day = self._date_in_zone(place, now, after)
+        first, second = self._instants_by_fold(day, place)
+        if first == second:
+            return first
+        is_repeated = first.astimezone(place).time() == second.astimezone(place).time()
+        problem = (
+            "is ambiguous: the clock shows it twice" if is_repeated else "does not exist: the clock skips it"
+        )
+        choices = " or ".join(at.astimezone(place).isoformat() for at in sorted((first, second)))
+        raise InvalidSpec(
+            "", self.text, f"in {place or 'the local zone'}, this time {problem}; write {choices}"
+        )
 
-    def _readings(self, day: date, place: tzinfo | None) -> tuple[datetime, datetime]:
+    def _date_in_zone(self, place: tzinfo | None, now: datetime, after: datetime) -> date:
+        """Return the date that the text names, or else the first one on which it matches after `after`."""
+        if isinstance(self.day, date):
+            return self.day
+        if self.day is not None:  # a number of days, as for `tomorrow`
+            return now.astimezone(place).date() + self.day * _DAY
+        day = after.astimezone(place).date()
+        while True:
+            weekday_matches = self.weekday in (None, day.weekday())
+            if weekday_matches and max(self._instants_by_fold(day, place)) > after:
+                return day
+            day += _DAY
+
+    def _instants_by_fold(self, day: date, place: tzinfo | None) -> tuple[datetime, datetime]:
         """Return the local time on `day` as two UTC instants: with `fold=0` and with `fold=1` (PEP 495).
 
         They differ only if a clock change skips or repeats that time.
@@ -149,7 +161,7 @@ class TypedTime:
 
 def parse_span(text: str) -> timedelta:
     """Return the duration of a text such as `1h30m`, or raise InvalidSpec. A day has 24 hours."""
-    span = _span(text.strip())
+    span = _span_or_none(text.strip())
     if span is None:
         raise InvalidSpec("", text, _WRITE_SPAN)
     return span
@@ -163,13 +175,16 @@ def parse_seconds(text: str) -> float:
         return parse_span(text).total_seconds()
 
 
-def _span(text: str) -> timedelta | None:
+def _span_or_none(text: str) -> timedelta | None:
     """Return the duration of a text such as `1h30m`; None if the text is not a duration."""
-    match = _SPAN.fullmatch("0s" if text == "0" else _UNIT_WORD.sub(lambda word: word[1][0], text))
+    if text == "0":
+        return timedelta()
+    abbreviated = _UNIT_WORD.sub(lambda unit: unit[1][0], text)  # `2 hours` becomes `2h`
+    match = _SPAN.fullmatch(abbreviated)
     if match is None or not any(match.groups()):
         return None
-    parts = zip(match.groups("0"), _UNITS.values(), strict=True)
-    return timedelta(seconds=sum(float(count) * size for count, size in parts))
+    parts = zip(match.groups(default="0"), _UNITS.values(), strict=True)
+    return timedelta(seconds=sum(float(count) * unit_seconds for count, unit_seconds in parts))
 
 
 def parse_time(text: str) -> TypedTime:
@@ -179,7 +194,7 @@ def parse_time(text: str) -> TypedTime:
         InvalidSpec: the text is none of these, or its date or zone does not exist.
     """
     text = " ".join(text.split())
-    span = timedelta() if text.lower() == "now" else _span(text.removeprefix("-"))
+    span = timedelta() if text.lower() == "now" else _span_or_none(text.removeprefix("-"))
     if span is not None:
         return TypedTime(text=text, span=-span if text.startswith("-") else span)
     match = _TIME.fullmatch(_TWELVE_HOURS.sub(_in_24_hours, text))
@@ -188,31 +203,34 @@ def parse_time(text: str) -> TypedTime:
     word = (match["word"] or "").lower()
     return TypedTime(
         text=text,
-        day=_date(match, word) if match["date"] else _NEAR_DAYS.get(word),
+        day=_matched_date(match, word) if match["date"] else _NEAR_DAYS.get(word),
         weekday=_WEEKDAYS.get(word),
-        clock=_clock(match) if match["hour"] else None,
-        zone=_zone(match) if match["zone"] else None,
+        clock=_matched_time_of_day(match) if match["hour"] else None,
+        zone=_matched_zone(match) if match["zone"] else None,
     )
 
 
 def _in_24_hours(match: re.Match[str]) -> str:
     """Convert a matched time such as `7pm` to `19:00`."""
-    hour = int(match[1]) % 12 + (12 if match[3].lower() == "p" else 0)
-    return f"{hour}{match[2] or ':00'}"
+    hour, minutes, half_of_day = match.groups()
+    added_hours = 12 if half_of_day.lower() == "p" else 0
+    return f"{int(hour) % 12 + added_hours}{minutes or ':00'}"
 
 
-def _date(match: re.Match[str], word: str) -> date:
+def _matched_date(match: re.Match[str], word: str) -> date:
     """Return the date in a time that the user typed. `word` is the day's name before it, which must agree."""
     try:
         day = date.fromisoformat(match["date"])
     except ValueError:
         raise InvalidSpec("", match.string, "this date does not exist; write year-month-day") from None
     if word and _WEEKDAYS.get(word) != day.weekday():
-        raise InvalidSpec("", match.string, f"{day} is a {_NAMES[day.weekday()].title()}; leave out {word!r}")
+        raise InvalidSpec(
+            "", match.string, f"{day} is a {_WEEKDAY_NAMES[day.weekday()].title()}; leave out {word!r}"
+        )
     return day
 
 
-def _clock(match: re.Match[str]) -> timedelta:
+def _matched_time_of_day(match: re.Match[str]) -> timedelta:
     """Return the time of day in a time that the user typed, as the span since midnight. 24:00 is allowed."""
     clock = timedelta(
         hours=int(match["hour"]),
@@ -225,7 +243,7 @@ def _clock(match: re.Match[str]) -> timedelta:
     return clock
 
 
-def _zone(match: re.Match[str]) -> tzinfo:
+def _matched_zone(match: re.Match[str]) -> tzinfo:
     """Return the zone at the end of a time that the user typed: an offset, an IANA name, `Z` or `UTC`."""
     name = match["zone"]
     if name[0] in "+-":

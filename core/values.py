@@ -1,6 +1,6 @@
 """How public values behave in Python: enums that equal their text, own copies of data, and short reprs."""
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from enum import Enum
 from typing import Any, Final
 
@@ -9,9 +9,9 @@ import attrs
 from fivespot.core.errors import is_large
 from fivespot.core.text import counted
 
-_LONGEST: Final = 200
+_MAX_FIELD_LENGTH: Final = 200
 """Characters of one field in a repr."""
-_MANY: Final = 20
+_MAX_ITEMS: Final = 20
 
 
 class TextEnum(str, Enum):  # noqa: UP042 - StrEnum would print `Active`, where releases print `Phase.ACTIVE`
@@ -24,13 +24,14 @@ class TextEnum(str, Enum):  # noqa: UP042 - StrEnum would print `Active`, where 
     def __array_ufunc__(self, function: Any, method: str, *inputs: Any, **options: Any) -> Any:
         """Make NumPy and pandas use the member's text, so that users can filter a table by an enum member."""
         # NumPy would compare with `str(self)`, so `frame.phase == Phase.ACTIVE` would select no row.
-        return getattr(function, method)(*(self.value if it is self else it for it in inputs), **options)
+        operands = [self.value if operand is self else operand for operand in inputs]
+        return getattr(function, method)(*operands, **options)
 
 
 def detached(value: Any) -> Any:
     """Return a deep copy of decoded JSON or YAML, so that later edits of the original do not affect it."""
     copies: dict[int, Any] = {}
-    waiting: list[Any] = []
+    unfilled: list[Any] = []
 
     def copy_of(part: Any) -> Any:
         """Return a scalar as it is. For a container, return its copy, which the loop below fills later."""
@@ -39,11 +40,11 @@ def detached(value: Any) -> Any:
         # Without recursion, and once for each alias: YAML can nest deeply, and repeat a list exponentially.
         if id(part) not in copies:
             copies[id(part)] = {} if isinstance(part, Mapping) else []
-            waiting.append(part)
+            unfilled.append(part)
         return copies[id(part)]
 
     result = copy_of(value)
-    for part in waiting:
+    for part in unfilled:
         if isinstance(part, Mapping):
             copies[id(part)].update({key: copy_of(item) for key, item in part.items()})
         else:
@@ -58,14 +59,18 @@ def short_repr(*names: str) -> Callable[[Any], str]:
     """
 
     def __repr__(self: Any) -> str:  # noqa: N807
-        chosen = names or (
-            field.name
-            for field in attrs.fields(type(self))
-            if field.repr and not field.name.startswith("_") and not _has_default(self, field)
-        )
-        return f"{type(self).__name__}({', '.join(f'{it}={_short(getattr(self, it))}' for it in chosen)})"
+        shown_names = names or _changed_public_fields(self)
+        fields = [f"{name}={_short_repr_of(getattr(self, name))}" for name in shown_names]
+        return f"{type(self).__name__}({', '.join(fields)})"
 
     return __repr__
+
+
+def _changed_public_fields(instance: Any) -> Iterator[str]:
+    """Yield the names of the public fields of an attrs instance that do not have their default."""
+    for field in attrs.fields(type(instance)):
+        if field.repr and not field.name.startswith("_") and not _has_default(instance, field):
+            yield field.name
 
 
 def _has_default(owner: object, field: "attrs.Attribute[Any]") -> bool:
@@ -74,13 +79,14 @@ def _has_default(owner: object, field: "attrs.Attribute[Any]") -> bool:
     return type(value) is type(field.default) and value == field.default
 
 
-def _short(value: object) -> str:
+def _short_repr_of(value: object) -> str:
     """Return the repr of a small value, and an outline of a large one."""
     if isinstance(value, str):
-        return repr(value if len(value) <= _LONGEST else f"{value[:_LONGEST]}...")
-    if isinstance(value, Collection) and (len(value) > _MANY or is_large(value)):
+        return repr(value if len(value) <= _MAX_FIELD_LENGTH else f"{value[:_MAX_FIELD_LENGTH]}...")
+    if isinstance(value, Collection) and (len(value) > _MAX_ITEMS or is_large(value)):
         return _outline(value)
-    return text if len(text := repr(value)) <= _LONGEST else _outline(value)
+    text = repr(value)
+    return text if len(text) <= _MAX_FIELD_LENGTH else _outline(value)
 
 
 def _outline(value: object) -> str:
@@ -90,6 +96,8 @@ def _outline(value: object) -> str:
     if isinstance(value, Collection):
         return f"<{counted(len(value), 'item')}>"
     kind: type = type(value)
-    first = [it.name for it in attrs.fields(kind)[:1] if it.repr] if attrs.has(kind) else []
-    fields = [f"{name}={_short(getattr(value, name))}" for name in first]
-    return f"{kind.__name__}({', '.join([*fields, '...'])})"
+    fields = attrs.fields(kind) if attrs.has(kind) else ()
+    if fields and fields[0].repr:
+        name = fields[0].name
+        return f"{kind.__name__}({name}={_short_repr_of(getattr(value, name))}, ...)"
+    return f"{kind.__name__}(...)"

@@ -36,12 +36,12 @@ PLACES = dict(enumerate(f"{_WEST} {DEFAULT} {_EAST}".split(), start=-11))
 
 _SHORT_CITY = 4
 _UNUSABLE = frozenset({"Factory", "localtime"})
-_WANTED = "write an IANA time zone name such as Europe/London, America/New_York or UTC"
+_WRITE_IANA_NAME = "write an IANA time zone name such as Europe/London, America/New_York or UTC"
 _OFFSET = re.compile(r"(?:Etc/)?(?:UTC|GMT|Z)?([+-]?[0-9]{1,2}?)(?::?([0-9]{2}))?", re.ASCII | re.IGNORECASE)
 _ABBREVIATION = re.compile(r"[A-Z]{2,5}", re.ASCII)
 
 
-def _file(name: str) -> bytes:
+def _tzdata_file(name: str) -> bytes:
     """Return a file of `tzdata`. Importing `importlib.resources` would delay each command by 40 ms."""
     import tzdata  # type: ignore[import-untyped]  # noqa: PLC0415 - the agent's archive lacks it
 
@@ -49,21 +49,21 @@ def _file(name: str) -> bytes:
     return content
 
 
-def _lines(name: str) -> list[str]:
+def _tzdata_lines(name: str) -> list[str]:
     """Return the lines of a text file of the `tzdata` package."""
-    return _file(name).decode().splitlines()
+    return _tzdata_file(name).decode().splitlines()
 
 
 @functools.cache
 def tzdata_version() -> str:
     """Return the release of the zone data in use, such as `2026f`."""
-    return _lines("zoneinfo/tzdata.zi")[0].removeprefix("# version ")
+    return _tzdata_lines("zoneinfo/tzdata.zi")[0].removeprefix("# version ")
 
 
 @functools.cache
 def names() -> frozenset[str]:
     """Return every zone name that a schedule may use."""
-    return frozenset(name for name in _lines("zones") if name not in _UNUSABLE)
+    return frozenset(name for name in _tzdata_lines("zones") if name not in _UNUSABLE)
 
 
 def zone(name: object) -> "ZoneInfo":
@@ -73,12 +73,12 @@ def zone(name: object) -> "ZoneInfo":
         InvalidSpec: for the field `timezone`, if `name` is not one of `names()`.
     """
     if not isinstance(name, str):
-        raise InvalidSpec("timezone", name, f"{_WANTED}, as a string")
+        raise InvalidSpec("timezone", name, f"{_WRITE_IANA_NAME}, as a string")
     if len(name) > MAX_NAME_LENGTH:
-        remedy = f"a time zone name has at most {MAX_NAME_LENGTH} characters; {_WANTED}"
+        remedy = f"a time zone name has at most {MAX_NAME_LENGTH} characters; {_WRITE_IANA_NAME}"
         raise InvalidSpec("timezone", f"{name[:MAX_NAME_LENGTH]}...", remedy)
     if name not in names():
-        raise InvalidSpec("timezone", name, _remedy(name))
+        raise InvalidSpec("timezone", name, _remedy_for_unknown(name))
     return _load(name)
 
 
@@ -87,34 +87,35 @@ def _load(name: str) -> "ZoneInfo":
     """Load a time zone from the pinned `tzdata` package, so that all replicas agree on its clock changes."""
     from zoneinfo import ZoneInfo  # noqa: PLC0415 - the static agent lacks it
 
-    return ZoneInfo.from_file(io.BytesIO(_file(f"zoneinfo/{name}")), key=name)
+    return ZoneInfo.from_file(io.BytesIO(_tzdata_file(f"zoneinfo/{name}")), key=name)
 
 
-def _remedy(name: str) -> str:
+def _remedy_for_unknown(name: str) -> str:
     """Return what to write instead of `name`, which is not a known zone."""
     # First: `GMT+8` resembles Etc/GMT+8, which is 16 hours away.
     if offset := _OFFSET.fullmatch(name):
-        example = None if int(offset[2] or 0) else PLACES.get(int(offset[1]))
-        wanted = f"write the IANA name of your place, such as {example}" if example else _WANTED
+        hours, minutes = offset.groups(default="0")
+        example = PLACES.get(int(hours)) if int(minutes) == 0 else None
+        wanted = f"write the IANA name of your place, such as {example}" if example else _WRITE_IANA_NAME
         return f"an offset says nothing about clock changes; {wanted}"
-    same = [known for known in names() if known.lower() == name.strip().lower()]
-    if same:
-        return f"write {canonical(same[0])}; upper and lower case count, and there are no blanks"
+    same_but_for_case = [known for known in names() if known.lower() == name.strip().lower()]
+    if same_but_for_case:
+        return f"write {canonical(same_but_for_case[0])}; upper and lower case count, and there are no blanks"
     typed = name.strip().replace(" ", "_").lower()
     cities = sorted(known for known in names() if known.lower().endswith(f"/{typed}"))
     if cities:
         return f"write {canonical(cities[-1])}; a place comes with its region"
-    first, _, rest = name.partition("/")
-    if first in {"posix", "right"} and rest in names():
-        return f"write {canonical(rest)}; only the plain names are known, not {first}/..."
+    prefix, _, rest = name.partition("/")
+    if prefix in {"posix", "right"} and rest in names():
+        return f"write {canonical(rest)}; only the plain names are known, not {prefix}/..."
     if name in _UNUSABLE:
-        return f"every replica must read the same clock; {_WANTED}"
+        return f"every replica must read the same clock; {_WRITE_IANA_NAME}"
     if _ABBREVIATION.fullmatch(name):
-        return f"an abbreviation is not a zone name; {_WANTED}"
-    close = {canonical(known) for known in names() if _is_typo(typed, known.lower())}
-    if len(close) == 1:
-        return f"did you mean {close.pop()}? {_WANTED[0].upper()}{_WANTED[1:]}"
-    return f"not listed in tzdata {tzdata_version()}; {_WANTED}"
+        return f"an abbreviation is not a zone name; {_WRITE_IANA_NAME}"
+    similar = {canonical(known) for known in names() if _is_typo(typed, known.lower())}
+    if len(similar) == 1:
+        return f"did you mean {similar.pop()}? {_WRITE_IANA_NAME[0].upper()}{_WRITE_IANA_NAME[1:]}"
+    return f"not listed in tzdata {tzdata_version()}; {_WRITE_IANA_NAME}"
 
 
 def _is_typo(typed: str, known: str) -> bool:
@@ -127,25 +128,31 @@ def _is_typo(typed: str, known: str) -> bool:
     if typed.rpartition("/")[2][:1] != city[0]:
         return False
     meant = known if "/" in typed else city
-    at = next((at for at, pair in enumerate(zip(typed, meant, strict=False)) if pair[0] != pair[1]), None)
-    if at is None:
+    # Drop the common beginning.
+    while typed and meant and typed[0] == meant[0]:
+        typed = typed[1:]
+        meant = meant[1:]
+    if not typed or not meant:
         return abs(len(typed) - len(meant)) <= 1
-    one = typed[at:]
-    other = meant[at:]
-    replaced = one[1:] == other[1:] and len(city) > _SHORT_CITY
-    return replaced or other in (one[1:], one[1::-1] + one[2:]) or one == other[1:]
+    has_wrong_letter = typed[1:] == meant[1:] and len(city) > _SHORT_CITY
+    has_extra_letter = typed[1:] == meant
+    lacks_letter = typed == meant[1:]
+    has_swapped_letters = typed[1:2] + typed[0] + typed[2:] == meant
+    return has_wrong_letter or has_extra_letter or lacks_letter or has_swapped_letters
 
 
 @functools.cache
-def _links() -> Mapping[str, str]:
+def _deprecated_names() -> Mapping[str, str]:
     """Return deprecated names and the names that they link to (`tzdata.zi`: lines `L target name`)."""
     # IANA links many capitals to a neighbour with the same clock since 1970. The names in zone.tab are not
     # deprecated: advising a person in Amsterdam to write Brussels would be wrong.
     current = {
-        line.split("\t")[2] for line in _lines("zoneinfo/zone.tab") if line and not line.startswith("#")
+        line.split("\t")[2]
+        for line in _tzdata_lines("zoneinfo/zone.tab")
+        if line and not line.startswith("#")
     }
     links = {}
-    for line in _lines("zoneinfo/tzdata.zi"):
+    for line in _tzdata_lines("zoneinfo/tzdata.zi"):
         if line.startswith("L "):
             _, target, name = line.split()
             if name not in current and name != DEFAULT:
@@ -155,8 +162,9 @@ def _links() -> Mapping[str, str]:
 
 def canonical(name: str) -> str:
     """Return IANA's preferred name, such as `America/New_York` for `US/Eastern`; else `name` itself."""
+    links = _deprecated_names()
     seen = {name}
-    while (target := _links().get(name)) is not None and target not in seen:
-        seen.add(target)
-        name = target
+    while name in links and links[name] not in seen:
+        name = links[name]
+        seen.add(name)
     return name

@@ -69,13 +69,13 @@ class DeprecatedServerFields:
         `server` is the provider's `--prometheus-url`. A schedule of the first release may name its own server
         or credentials, but the provider calls no other server and reads no Secret.
         """
-        used = (self.tls not in (None, PrometheusTls()), self.bearer_token_secret_ref is not None)
-        own = " and ".join(
-            f"spec.{name}" for name, is_set in zip(CREDENTIAL_FIELDS, used, strict=True) if is_set
+        are_set = (self.tls not in (None, PrometheusTls()), self.bearer_token_secret_ref is not None)
+        credential_fields = " and ".join(
+            f"spec.{name}" for name, is_set in zip(CREDENTIAL_FIELDS, are_set, strict=True) if is_set
         )
-        start = f"the operator starts the provider with {self.flags()}"
-        if own:
-            return f"a schedule cannot have its own credentials: {start}; then remove {own}"
+        remedy = f"the operator starts the provider with {self.flags()}"
+        if credential_fields:
+            return f"a schedule cannot have its own credentials: {remedy}; then remove {credential_fields}"
         if self.url and self.url.rstrip("/") != server.rstrip("/"):
-            return f"spec.url is not the provider's Prometheus server: {start}"
+            return f"spec.url is not the provider's Prometheus server: {remedy}"
         return ""

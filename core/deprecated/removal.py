@@ -22,13 +22,13 @@ def empty_annotations(context: ReconcileContext, capi: CapiMachineView) -> tuple
     set. So they count as ours only on a Machine of that release, while `status.shutdown` is set, and in the
     combinations that it wrote: `skip-remediation` for a drain, all three before the deletion.
     """
-    present = capi.metadata.annotations
-    if context.status.shutdown is None or not present.get(CREATED_FROM, "").startswith(_FIRST_DIGEST):
+    annotations = capi.metadata.annotations
+    if context.status.shutdown is None or not annotations.get(CREATED_FROM, "").startswith(_FIRST_DIGEST):
         return ()
-    keys = _BEFORE_DELETION if all(key in present for key in _BEFORE_DELETION) else (SKIP_REMEDIATION,)
+    keys = _BEFORE_DELETION if all(key in annotations for key in _BEFORE_DELETION) else (SKIP_REMEDIATION,)
     template = context.machine.spec.machine_template if context.machine.spec else None
-    wanted = template.annotations if template else {}
-    return tuple(key for key in keys if present.get(key) == "" and key not in wanted)
+    from_template = template.annotations if template else {}
+    return tuple(key for key in keys if annotations.get(key) == "" and key not in from_template)
 
 
 def cancelled_shutdown(context: ReconcileContext, capi: CapiMachineView) -> Shutdown | None:

@@ -113,4 +113,4 @@ AGENT_FIELDS: Final = " or ".join(("killIfCommands", *(f"reclaim.{it.field}" for
 
 def events_of(triggers: Iterable[Trigger]) -> tuple[str, ...]:
     """Return the description of each trigger for a message, such as `an unlock or a login`."""
-    return tuple(it.event for it in triggers)
+    return tuple(trigger.event for trigger in triggers)

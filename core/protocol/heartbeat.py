@@ -76,7 +76,9 @@ class Heartbeat:
 
     def confirms(self, feature: AgentFeature) -> bool | None:
         """Return True if a feature works, False if it has failed, and None if the agent ignores it."""
-        return feature in self.fulfilled or (False if feature in self.failed else None)
+        if feature in self.fulfilled:
+            return True
+        return False if feature in self.failed else None
 
     @property
     def words(self) -> str:
@@ -106,7 +108,9 @@ class Heartbeat:
     def _word_for(self, feature: AgentFeature) -> str:
         """Return the annotation's word for a feature, with `no-` if it has failed; empty if it is ignored."""
         works = self.confirms(feature)
-        return "" if works is None else feature.word if works else f"no-{feature.word}"
+        if works is None:
+            return ""
+        return feature.word if works else f"no-{feature.word}"
 
 
 NO_WORDS: Final = Heartbeat()
@@ -134,7 +138,7 @@ def of_words(words: Collection[str], digest: str = "") -> Heartbeat:
         fulfilled=frozenset([feature for feature in _FEATURES if feature.word in words]),
         failed=frozenset([feature for feature in _FEATURES if f"no-{feature.word}" in words]),
         owner_first=_OWNER_FIRST in words,
-        answer=next((it for it in OwnerReport if it.value in words), None),
+        answer=next((report for report in OwnerReport if report.value in words), None),
         memory_short=_MEMORY_SHORT in words,
         host_stops=_HOST_STOPS in words,
         pods_to_end=frozenset([word.removeprefix(_END) for word in words if word.startswith(_END)]),

@@ -16,4 +16,4 @@ class ClosedPods(Enum):
 
 def read_closed_pods(text: str) -> ClosedPods:
     """Parse the annotation `has-pods`. An unknown value, as from a later release, counts as STAYING."""
-    return next((it for it in ClosedPods if it.value == text), ClosedPods.STAYING)
+    return next((state for state in ClosedPods if state.value == text), ClosedPods.STAYING)

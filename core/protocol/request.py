@@ -20,7 +20,7 @@ KEEP_REASON: Final = "owner-keeps: for a limited time"
 PRESENCE_REASON: Final = "the owner was there"
 """Names neither program nor trigger, for the copy of a hold that borrowers can read."""
 _PROGRAM: Final = "process-match"
-_OF_PRESENCE: Final = frozenset({_PROGRAM, *(trigger.reason for trigger in TRIGGERS)})
+_PRESENCE_PREFIXES: Final = frozenset({_PROGRAM, *(trigger.reason for trigger in TRIGGERS)})
 
 
 class RequestCause(Enum):
@@ -40,8 +40,8 @@ def cause_in(reason: str | None) -> RequestCause:
     The result is PRESENCE for a listed program or a trigger, KEEPING for `request --until`, and BY_HAND for
     any other text.
     """
-    name, colon, _ = (reason or "").partition(": ")
-    if (colon and name in _OF_PRESENCE) or reason == PRESENCE_REASON:
+    prefix, colon, _ = (reason or "").partition(": ")
+    if (colon and prefix in _PRESENCE_PREFIXES) or reason == PRESENCE_REASON:
         return RequestCause.PRESENCE
     return RequestCause.KEEPING if reason == KEEP_REASON else RequestCause.BY_HAND
 
@@ -61,7 +61,7 @@ def reason_by_hand(text: str) -> str:
 
     So `cause_in` always returns `BY_HAND` for it.
     """
-    return text if cause_in(_tidy(text)) is RequestCause.BY_HAND else f"by hand: {text}"
+    return text if cause_in(_printable_reason(text)) is RequestCause.BY_HAND else f"by hand: {text}"
 
 
 @attrs.frozen(kw_only=True)
@@ -75,7 +75,7 @@ class Request:
     @property
     def reason(self) -> str:
         """The reason that the requester wrote, shortened to one printable line for the machine's status."""
-        return _tidy(self.text) or "no reason given"
+        return _printable_reason(self.text) or "no reason given"
 
     @property
     def at(self) -> datetime | None:
@@ -98,7 +98,7 @@ def request_annotations(reason: str, at: datetime) -> dict[str, str]:
     return {RECLAIM_REQUESTED: "true", RECLAIM_REASON: reason, RECLAIM_REQUESTED_AT: time}
 
 
-def _tidy(text: str) -> str:
+def _printable_reason(text: str) -> str:
     """Return the text on one line, without unprintable characters, and cut to `REASON_LENGTH`."""
     # A no-break space is not printable, and dropping it would join two words.
     return "".join(char for char in " ".join(text.split()) if char.isprintable())[:REASON_LENGTH]
