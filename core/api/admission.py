@@ -37,12 +37,12 @@ def problems_of_document(
     """
     if not isinstance(document, Mapping):
         return (InvalidSpec("", document, "write a mapping with apiVersion, kind, metadata and spec"),)
-    kind = _kind(document, kinds(allowed))
+    kind = _kind_or_problem(document, kinds(allowed))
     if isinstance(kind, InvalidSpec):
         return (kind,)
-    schema = _whole(kind)
-    bare = without_nulls(schema, document)
-    return problems_of(schema, bare) or _unreadable_schedule(kind, bare["spec"])
+    schema = _manifest_schema(kind)
+    cleaned = without_nulls(schema, document)
+    return problems_of(schema, cleaned) or _problems_of_schedule(kind, cleaned["spec"])
 
 
 def problems_of_update(kind: Kind, new: Mapping[str, Any], old: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
@@ -61,21 +61,21 @@ def problems_of_update(kind: Kind, new: Mapping[str, Any], old: Mapping[str, Any
     )
 
 
-def _kind(document: Mapping[str, Any], known: Sequence[Kind]) -> Kind | InvalidSpec:
+def _kind_or_problem(document: Mapping[str, Any], known: Sequence[Kind]) -> Kind | InvalidSpec:
     """Return the kind that the manifest names, or the problem if there is no such kind."""
     api_version = document.get("apiVersion")
     name = document.get("kind")
-    named = [kind for kind in known if kind.name == name]
+    same_name = [kind for kind in known if kind.name == name]
     if not isinstance(api_version, str) or group_of(api_version) not in _GROUPS:
-        versions = " or ".join(sorted({kind.api_version for kind in named or known}))
+        versions = " or ".join(sorted({kind.api_version for kind in same_name or known}))
         return InvalidSpec("apiVersion", api_version, f"write {versions}")
-    of_group = [kind.name for kind in known if kind.group == group_of(api_version)]
-    if not isinstance(name, str) or name not in of_group:
-        if named:
-            return InvalidSpec("kind", name, f"for this kind, write apiVersion: {named[0].api_version}")
-        near = difflib.get_close_matches(name, of_group, n=1) if isinstance(name, str) else []
-        guess = f"did you mean {near[0]}? " if near else ""
-        return InvalidSpec("kind", name, f"{guess}known in {api_version}: {', '.join(of_group)}")
+    names_in_group = [kind.name for kind in known if kind.group == group_of(api_version)]
+    if not isinstance(name, str) or name not in names_in_group:
+        if same_name:
+            return InvalidSpec("kind", name, f"for this kind, write apiVersion: {same_name[0].api_version}")
+        similar = difflib.get_close_matches(name, names_in_group, n=1) if isinstance(name, str) else []
+        guess = f"did you mean {similar[0]}? " if similar else ""
+        return InvalidSpec("kind", name, f"{guess}known in {api_version}: {', '.join(names_in_group)}")
     kind = next(kind for kind in known if kind.name == name and kind.group == group_of(api_version))
     if (api_version, name) == (OLD_API_VERSION, MACHINE_KIND):
         remedy = f"convert the manifest to {kind.api_version} with `5spot migrate FILE`"
@@ -86,7 +86,7 @@ def _kind(document: Mapping[str, Any], known: Sequence[Kind]) -> Kind | InvalidS
 
 
 @functools.cache
-def _whole(kind: Kind) -> Schema:
+def _manifest_schema(kind: Kind) -> Schema:
     """Return the schema of a manifest of this kind: with `metadata`, and with any `status`.
 
     The kind's own schema lacks the fields that the API server defines. `status` is not checked, because
@@ -102,7 +102,7 @@ def _whole(kind: Kind) -> Schema:
     return attrs.evolve(kind.schema, properties=properties, required=("metadata", *kind.schema.required))
 
 
-def _unreadable_schedule(kind: Kind, spec: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
+def _problems_of_schedule(kind: Kind, spec: Mapping[str, Any]) -> tuple[InvalidSpec, ...]:
     """Return the problem if the schedule engine cannot compile the spec of a schedule; else nothing.
 
     This finds mistakes that the CRD's schema accepts, such as an unknown time zone.

@@ -16,21 +16,24 @@ def for_type(schema: Schema, value: Any, problem: str) -> str:
     `problem` is the general advice, such as "write a text: quote it". If the field has bounds, the result
     names them, so that the user's correction does not lead to the next error.
     """
-    form = _form(schema)
+    form = _how_to_write(schema)
     if schema.type is Type.STRING:
         if isinstance(value, list | Mapping) or value is None:
             return f"{form or 'write a text'}, as one text in quotes"
         return f"{form}, and quote it" if form else problem
     if schema.type is Type.INTEGER and form:
         return form + (", without quotes" if "whole number" in form else ", as a whole number without quotes")
-    return problem if isinstance(value, Mapping) and schema.type is not Type.ARRAY else form or problem
+    if isinstance(value, Mapping) and schema.type is not Type.ARRAY:
+        return problem
+    return form or problem
 
 
 def for_missing(schema: Schema) -> str:
     """Return the advice for a missing required field: what the field means, and how to write it."""
     text = schema.description.partition(". ")[0]
     missing = f"this field is missing: {text[:1].lower()}{text[1:].rstrip('.')}"
-    return f"{missing}; {form}" if (form := _form(schema)) else missing
+    form = _how_to_write(schema)
+    return f"{missing}; {form}" if form else missing
 
 
 def for_unknown(name: str, schema: Schema, mapping: Mapping[str, Any]) -> str:
@@ -40,22 +43,22 @@ def for_unknown(name: str, schema: Schema, mapping: Mapping[str, Any]) -> str:
     similar field that is not set yet, or list the known ones.
     """
     for parent, child in schema.properties.items():
-        if name in (child.item or child).properties and not difflib.get_close_matches(
-            name, schema.properties, cutoff=0.8
-        ):
-            return f"unknown field here; it belongs in {'an entry of ' if child.item else ''}`{parent}`"
-    near = difflib.get_close_matches(
-        name, [known for known in schema.properties if known not in mapping], n=1
-    )
-    guess = f"did you mean `{near[0]}`?" if near else f"known here: {', '.join(schema.properties)}"
-    return f"unknown field; {guess}"
+        nested_fields = (child.item or child).properties
+        if name in nested_fields and not difflib.get_close_matches(name, schema.properties, cutoff=0.8):
+            place = f"an entry of `{parent}`" if child.item else f"`{parent}`"
+            return f"unknown field here; it belongs in {place}"
+    unset_fields = [field for field in schema.properties if field not in mapping]
+    similar = difflib.get_close_matches(name, unset_fields, n=1)
+    if similar:
+        return f"unknown field; did you mean `{similar[0]}`?"
+    return f"unknown field; known here: {', '.join(schema.properties)}"
 
 
-def _form(schema: Schema) -> str:
+def _how_to_write(schema: Schema) -> str:
     """Return the advice on how to write a valid value of this schema; empty if its type says all."""
     if schema.type is Type.ARRAY and schema.item is not None:
-        entry = _form(schema.item)
-        return f"write a list (- item){f'; as an entry, {entry}' if entry else ''}"
+        entry = _how_to_write(schema.item)
+        return f"write a list (- item); as an entry, {entry}" if entry else "write a list (- item)"
     if schema.type is Type.OBJECT:
         fields = ", ".join(schema.required) or f"any of {', '.join(schema.properties)}"
         return f"write a mapping (key: value) with {fields}"

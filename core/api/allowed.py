@@ -17,17 +17,17 @@ VERSION_PATTERN: Final = "v[0-9][a-z0-9]{0,62}"
 GROUP_PATTERN: Final = r"[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)+"
 """Groups with a dot. The others are built in, and no machine may create Deployments or Secrets."""
 _GROUP: Final = re.compile(GROUP_PATTERN)
-_LONGEST: Final = 253
+_MAX_GROUP_LENGTH: Final = 253
 _GUARDED: Final = ("rbac.authorization.k8s.io", "authentication.k8s.io", "admissionregistration.k8s.io")
 """Groups that are never allowed: a user who can create their objects can take over the cluster."""
 
 
-def _groups(_of: object, field: "attrs.Attribute[Any]", value: tuple[str, ...]) -> None:
+def _validate_groups(_instance: object, field: "attrs.Attribute[Any]", value: tuple[str, ...]) -> None:
     """Validate a list of API groups: refuse an empty list, a malformed group, and a forbidden one."""
     if not value:
         raise InvalidSpec(field.name, value, "name at least one group")
     for group in value:
-        if len(group) > _LONGEST or not _GROUP.fullmatch(group):
+        if len(group) > _MAX_GROUP_LENGTH or not _GROUP.fullmatch(group):
             raise InvalidSpec(
                 field.name, group, "write an API group with a dot, such as infrastructure.cluster.x-k8s.io"
             )
@@ -45,8 +45,8 @@ class AllowedGroups:
         InvalidSpec: a list is empty, or has an invalid group or one that grants permissions.
     """
 
-    bootstrap: tuple[str, ...] = attrs.field(default=BOOTSTRAP_GROUPS, validator=_groups)
-    infrastructure: tuple[str, ...] = attrs.field(default=INFRASTRUCTURE_GROUPS, validator=_groups)
+    bootstrap: tuple[str, ...] = attrs.field(default=BOOTSTRAP_GROUPS, validator=_validate_groups)
+    infrastructure: tuple[str, ...] = attrs.field(default=INFRASTRUCTURE_GROUPS, validator=_validate_groups)
 
     @property
     def every(self) -> tuple[str, ...]:
@@ -66,8 +66,8 @@ def narrowed(machine: Schema, allowed: AllowedGroups) -> Schema:
     """
     spec = machine.properties["spec"]
     templates = {
-        name: _of(spec.properties[name], groups, what)
-        for name, groups, what in (
+        name: _limited_to_groups(spec.properties[name], groups, role)
+        for name, groups, role in (
             ("bootstrapSpec", allowed.bootstrap, "bootstrap"),
             ("infrastructureSpec", allowed.infrastructure, "infrastructure"),
         )
@@ -76,16 +76,16 @@ def narrowed(machine: Schema, allowed: AllowedGroups) -> Schema:
     return attrs.evolve(machine, properties={**machine.properties, "spec": spec})
 
 
-def _of(template: Schema, groups: tuple[str, ...], what: str) -> Schema:
+def _limited_to_groups(template: Schema, groups: tuple[str, ...], role: str) -> Schema:
     """Return the schema of an embedded object whose `apiVersion` must be in one of `groups`.
 
-    `what` is "bootstrap" or "infrastructure", for the error message.
+    `role` is "bootstrap" or "infrastructure", for the error message.
     """
     choice = "|".join(group.replace(".", "[.]") for group in groups)
     bounds = Bounds(
         pattern=f"^({choice})/{VERSION_PATTERN}$",
-        max_length=_LONGEST,
-        remedy=f"{what} kinds must come from {' or '.join(groups)}, with a version, "
+        max_length=_MAX_GROUP_LENGTH,
+        remedy=f"{role} kinds must come from {' or '.join(groups)}, with a version, "
         f"such as {groups[0]}/v1beta1",
     )
     version = attrs.evolve(template.properties["apiVersion"], bounds=bounds)

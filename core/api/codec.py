@@ -42,7 +42,7 @@ def decode(value: Any, model: type[T]) -> T:
     try:
         return cast("T", _decoder(cast("type", model))(value, model))
     except Exception as error:  # the value is untrusted and can cause any exception
-        raise _refusal(value, model, error) from error
+        raise _as_invalid_spec(value, model, error) from error
 
 
 def decode_or(value: Any, model: type[T], default: D) -> T | D:
@@ -75,17 +75,17 @@ def decode_metadata(value: Any) -> Metadata:
     get = value.get
     try:
         return Metadata(
-            name=_text(get("name")),
-            namespace=_text(get("namespace")),
-            uid=_text(get("uid")),
-            resource_version=_text(get("resourceVersion")),
-            generation=_whole(get("generation") or 0),
-            labels=_texts(get("labels") or {}),
-            annotations=_texts(get("annotations") or {}),
-            finalizers=tuple([_text(entry) for entry in _list(get("finalizers"))]),
-            owners=tuple([_owner(entry) for entry in _list(get("ownerReferences"))]),
-            created_at=_maybe_instant(get("creationTimestamp")),
-            deleting_since=_maybe_instant(get("deletionTimestamp")),
+            name=_decode_optional_str(get("name")),
+            namespace=_decode_optional_str(get("namespace")),
+            uid=_decode_optional_str(get("uid")),
+            resource_version=_decode_optional_str(get("resourceVersion")),
+            generation=_decode_int(get("generation") or 0),
+            labels=_decode_str_mapping(get("labels") or {}),
+            annotations=_decode_str_mapping(get("annotations") or {}),
+            finalizers=tuple([_decode_optional_str(entry) for entry in _decode_list(get("finalizers"))]),
+            owners=tuple([_decode_owner_reference(entry) for entry in _decode_list(get("ownerReferences"))]),
+            created_at=_decode_optional_instant(get("creationTimestamp")),
+            deleting_since=_decode_optional_instant(get("deletionTimestamp")),
         )
     except (TypeError, ValueError) as error:
         raise InvalidSpec("metadata", value, f"it cannot be read: {error}") from error
@@ -101,17 +101,19 @@ def encode(model: Any, *, nulls: bool = False) -> dict[str, Any]:
     return encoded
 
 
-def _refusal(value: Any, model: Any, error: Exception) -> InvalidSpec:
+def _as_invalid_spec(value: Any, model: Any, error: Exception) -> InvalidSpec:
     """Turn an exception from decoding into an InvalidSpec that names the wrong field, if possible."""
     if isinstance(error, InvalidSpec) and error.field:
         return error
     # The error does not name the field, but the validator finds it.
-    if attrs.has(model) and (problems := problems_of(schema_of(model), pruned(schema_of(model), value))):
-        return problems[0]
+    if attrs.has(model):
+        schema = schema_of(model)
+        if problems := problems_of(schema, pruned(schema, value)):
+            return problems[0]
     return InvalidSpec("", value, f"it cannot be read as {model.__name__}: {error}")
 
 
-def _string(value: Any, _: Any) -> str:
+def _decode_str(value: Any, _: Any) -> str:
     """Decode a JSON string for cattrs, whose own hook would turn any value into a string."""
     if value.__class__ is not str:
         raise TypeError(f"{shown(value)} is not a str")
@@ -119,7 +121,7 @@ def _string(value: Any, _: Any) -> str:
     return sys.intern(value)
 
 
-def _whole(value: Any, _: Any = None) -> int:
+def _decode_int(value: Any, _: Any = None) -> int:
     """Decode a JSON number without a fraction as an int. Raise TypeError for other values, also a bool."""
     # JSON does not distinguish 50.0 from 50.
     if value.__class__ is int or (isinstance(value, float) and value.is_integer()):
@@ -127,11 +129,11 @@ def _whole(value: Any, _: Any = None) -> int:
     raise TypeError(f"{shown(value)} is not a whole number")
 
 
-def _maybe_instant(value: Any) -> datetime | None:
+def _decode_optional_instant(value: Any) -> datetime | None:
     return None if value is None else parse_instant(value)
 
 
-def _text(value: Any) -> str:
+def _decode_optional_str(value: Any) -> str:
     """Decode an optional JSON string; null becomes empty. Equal strings are interned to save memory."""
     if value is None:
         return ""
@@ -140,7 +142,7 @@ def _text(value: Any) -> str:
     return sys.intern(value)
 
 
-def _list(value: Any) -> list[Any]:
+def _decode_list(value: Any) -> list[Any]:
     if value is None:
         return []
     if not isinstance(value, list):
@@ -148,13 +150,15 @@ def _list(value: Any) -> list[Any]:
     return value
 
 
-def _texts(value: Any, _: Any = None) -> Mapping[str, str]:
+def _decode_str_mapping(value: Any, _: Any = None) -> Mapping[str, str]:
     """Decode a mapping of strings, such as labels. Kubernetes reads a null in it as an empty string."""
-    return _shared(tuple([(_text(key), _text(item)) for key, item in _open(value).items()]))
+    items = _require_mapping(value).items()
+    decoded = [(_decode_optional_str(key), _decode_optional_str(item)) for key, item in items]
+    return _shared_mapping(tuple(decoded))
 
 
 @functools.lru_cache(maxsize=1024)
-def _shared(items: tuple[tuple[str, str], ...]) -> Mapping[str, str]:
+def _shared_mapping(items: tuple[tuple[str, str], ...]) -> Mapping[str, str]:
     """Return the items as a cached mapping, so that all objects with the same labels share one.
 
     A fleet has thousands of such objects.
@@ -162,27 +166,27 @@ def _shared(items: tuple[tuple[str, str], ...]) -> Mapping[str, str]:
     return dict(items)
 
 
-def _open(value: Any, _: Any = None) -> Mapping[str, Any]:
+def _require_mapping(value: Any, _: Any = None) -> Mapping[str, Any]:
     """Return the value if it is a mapping, whatever its content; else raise TypeError."""
     # Compare the class first: isinstance with an abstract class takes longer than the rest of a small object.
     if value.__class__ is not dict and not isinstance(value, Mapping):
         raise TypeError(f"{shown(value)} is not a mapping")
-    found: Mapping[str, Any] = value
-    return found
+    mapping: Mapping[str, Any] = value
+    return mapping
 
 
-def _owner(value: Any) -> OwnerReference:
-    get = _open(value).get
+def _decode_owner_reference(value: Any) -> OwnerReference:
+    get = _require_mapping(value).get
     return OwnerReference(
-        api_version=_text(get("apiVersion")),
-        kind=_text(get("kind")),
-        name=_text(get("name")),
-        uid=_text(get("uid")),
+        api_version=_decode_optional_str(get("apiVersion")),
+        kind=_decode_optional_str(get("kind")),
+        name=_decode_optional_str(get("name")),
+        uid=_decode_optional_str(get("uid")),
         controller=get("controller") is True,
     )
 
 
-def _flag(value: Any, _: Any) -> bool:
+def _decode_bool(value: Any, _: Any) -> bool:
     """Decode a JSON boolean for cattrs, whose own hook would read the string "false" as true."""
     if value is True or value is False:
         return value
@@ -198,12 +202,12 @@ def _is_model(hint: Any) -> bool:
     return attrs.has(hint) and hint not in (Duration, Metadata)
 
 
-def _of_origin(*origins: Any) -> Callable[[Any], bool]:
+def _has_origin(*origins: Any) -> Callable[[Any], bool]:
     """Return a predicate by which cattrs picks the hook for a generic type, such as `tuple[X, ...]`."""
     return lambda hint: get_origin(hint) in origins
 
 
-def _inner(hint: Any) -> Any:
+def _inner_type(hint: Any) -> Any:
     """Return the type X from the type hint `X | None` or `tuple[X, ...]`."""
     return get_args(hint)[0]
 
@@ -221,8 +225,8 @@ def _decoder(hint: Any) -> _Hook:
 def _tuple_decoder(hint: Any) -> _Hook:
     """Return the cattrs hook that decodes a JSON list into the type `hint`, a `tuple[X, ...]`."""
     # The hook of cattrs takes any iterable, such as a string.
-    structure = _decoder(_inner(hint))
-    return lambda value, _: tuple([structure(item, None) for item in _list(value)])
+    structure = _decoder(_inner_type(hint))
+    return lambda value, _: tuple([structure(item, None) for item in _decode_list(value)])
 
 
 def _model_decoder(model: type) -> _Hook:
@@ -230,16 +234,16 @@ def _model_decoder(model: type) -> _Hook:
 
     The hook drops null fields first, so that they get their defaults like absent ones.
     """
-    names: dict[str, Any] = {
+    overrides: dict[str, Any] = {
         field.name: override(
             rename=wire_name(field), struct_hook=_decoder(field.type) if _is_enum(field.type) else None
         )
         for field in attrs.fields(model)
     }
-    generated: _Hook = make_dict_structure_fn(model, _CONVERTER, **names)
+    generated: _Hook = make_dict_structure_fn(model, _CONVERTER, **overrides)
 
     def structure(value: Any, _: Any) -> Any:
-        if None in _open(value).values():
+        if None in _require_mapping(value).values():
             value = {name: item for name, item in value.items() if item is not None}
         return generated(value, model)
 
@@ -248,11 +252,11 @@ def _model_decoder(model: type) -> _Hook:
 
 def _tuple_encoder(hint: Any) -> Callable[[Any], Any]:
     """Return the cattrs hook that encodes a value of the type `hint`, a `tuple[X, ...]`, as a JSON list."""
-    unstructure = _CONVERTER.get_unstructure_hook(_inner(hint))
+    unstructure = _CONVERTER.get_unstructure_hook(_inner_type(hint))
     return lambda items: [unstructure(item) for item in items]
 
 
-def _unless_default(field: "attrs.Attribute[Any]") -> Callable[[Any], Any]:
+def _default_as_none_encoder(field: "attrs.Attribute[Any]") -> Callable[[Any], Any]:
     """Return a cattrs hook that encodes the field's default value as None.
 
     It is for fields such as `clusterName`, whose empty default means "not set" and must not be sent.
@@ -266,17 +270,19 @@ def _model_encoder(model: type, converter: cattrs.Converter) -> Callable[[Any], 
     It omits `metadata`, which has no schema. It also omits fields without a value, unless `converter` is the
     one for merge patches, which needs them as null.
     """
-    wire = {child.attribute: name for name, child in schema_of(model).properties.items()}
-    names: dict[str, Any] = {
-        field.name: override(rename=wire.get(field.name), omit=field.name not in wire)
+    json_names = {child.attribute: name for name, child in schema_of(model).properties.items()}
+    overrides: dict[str, Any] = {
+        field.name: override(rename=json_names.get(field.name), omit=field.name not in json_names)
         for field in attrs.fields(model)
     }
     # Such a field has an empty default, so that programs can read it without a test for None.
-    demanded = {rule.field for rule in schema_of(model).bounds.rules if rule.requires}
+    required_by_rule = {rule.field for rule in schema_of(model).bounds.rules if rule.requires}
     for field in attrs.fields(model):
-        if wire.get(field.name) in demanded:
-            names[field.name] = override(rename=wire[field.name], unstruct_hook=_unless_default(field))
-    generated: Callable[[Any], Any] = make_dict_unstructure_fn(model, converter, **names)
+        if json_names.get(field.name) in required_by_rule:
+            overrides[field.name] = override(
+                rename=json_names[field.name], unstruct_hook=_default_as_none_encoder(field)
+            )
+    generated: Callable[[Any], Any] = make_dict_unstructure_fn(model, converter, **overrides)
     if converter is _WITH_NULLS:
         return generated
     # `omit_if_default` would reorder the keys, and so change the annotations that are stored as JSON.
@@ -284,23 +290,25 @@ def _model_encoder(model: type, converter: cattrs.Converter) -> Callable[[Any], 
 
 
 _CONVERTER: Final = cattrs.Converter(detailed_validation=False)
-_CONVERTER.register_structure_hook(str, _string)
-_CONVERTER.register_structure_hook(bool, _flag)
-_CONVERTER.register_structure_hook(int, _whole)
+_CONVERTER.register_structure_hook(str, _decode_str)
+_CONVERTER.register_structure_hook(bool, _decode_bool)
+_CONVERTER.register_structure_hook(int, _decode_int)
 _CONVERTER.register_structure_hook(datetime, lambda value, _: parse_instant(value))
 _CONVERTER.register_structure_hook(Duration, lambda value, _: Duration.parse(value))
 _CONVERTER.register_structure_hook(Metadata, lambda value, _: decode_metadata(value))
 _CONVERTER.register_structure_hook_factory(_is_model, _model_decoder)
-_CONVERTER.register_structure_hook_factory(_of_origin(tuple), _tuple_decoder)
+_CONVERTER.register_structure_hook_factory(_has_origin(tuple), _tuple_decoder)
 _CONVERTER.register_structure_hook_factory(
-    _of_origin(Mapping), lambda hint: _open if get_args(hint)[1] is Any else _texts
+    _has_origin(Mapping), lambda hint: _require_mapping if get_args(hint)[1] is Any else _decode_str_mapping
 )
 # The decoder of a model has removed the nulls.
-_CONVERTER.register_structure_hook_factory(_of_origin(Union, UnionType), lambda hint: _decoder(_inner(hint)))
+_CONVERTER.register_structure_hook_factory(
+    _has_origin(Union, UnionType), lambda hint: _decoder(_inner_type(hint))
+)
 _CONVERTER.register_unstructure_hook(datetime, format_instant)
 _CONVERTER.register_unstructure_hook(Duration, attrgetter("text"))
 _CONVERTER.register_unstructure_hook(TextEnum, attrgetter("value"))
-_CONVERTER.register_unstructure_hook_func(_of_origin(Mapping), identity)
+_CONVERTER.register_unstructure_hook_func(_has_origin(Mapping), identity)
 _CONVERTER.register_unstructure_hook_factory(_is_model, _model_encoder)
-_CONVERTER.register_unstructure_hook_factory(_of_origin(tuple), _tuple_encoder)
+_CONVERTER.register_unstructure_hook_factory(_has_origin(tuple), _tuple_encoder)
 _WITH_NULLS: Final = _CONVERTER.copy()

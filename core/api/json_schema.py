@@ -10,7 +10,7 @@ from fivespot.core.api.schema import Schema, Type
 
 def json_schema(kind: Kind) -> dict[str, Any]:
     """Return the schema in draft 7. It refuses unknown fields, as kubectl does."""
-    body = _strict(kind.schema, openapi(kind.schema))
+    body = _strict_schema(kind.schema, openapi(kind.schema))
     return {
         "$schema": "http://json-schema.org/draft-07/schema#",
         "title": kind.name,
@@ -25,23 +25,23 @@ def json_schema(kind: Kind) -> dict[str, Any]:
     }
 
 
-def _strict(schema: Schema, of_crd: Mapping[str, Any], *, optional: bool = False) -> dict[str, Any]:
+def _strict_schema(schema: Schema, crd_node: Mapping[str, Any], *, optional: bool = False) -> dict[str, Any]:
     """Convert a node of the CRD's schema to a JSON Schema that refuses unknown fields.
 
     Kubernetes' extensions are removed, and so are the fields that the CRD lists only to refuse them. With
     `optional`, null is accepted.
     """
-    strict = {key: value for key, value in of_crd.items() if not key.startswith("x-kubernetes-")}
+    strict = {key: value for key, value in crd_node.items() if not key.startswith("x-kubernetes-")}
     if schema.type is Type.OBJECT:
-        listed = strict["properties"]
+        crd_properties = strict["properties"]
         strict["properties"] = {
-            name: _strict(child, listed[name], optional=name not in schema.required)
+            name: _strict_schema(child, crd_properties[name], optional=name not in schema.required)
             for name, child in schema.properties.items()
         }
         strict["additionalProperties"] = False
     elif schema.item is not None:
         key = "items" if schema.type is Type.ARRAY else "additionalProperties"
-        strict[key] = _strict(schema.item, strict[key], optional=schema.type is Type.MAP)
+        strict[key] = _strict_schema(schema.item, strict[key], optional=schema.type is Type.MAP)
     if optional:
         # The API server drops a field that is null.
         strict["type"] = [strict["type"], "null"]

@@ -50,11 +50,11 @@ class Kind:
     @property
     def schema(self) -> Schema:
         """The schema tree of the whole object, without `apiVersion`, `kind` and `metadata`."""
-        return _schema(self.model, self.allowed)
+        return _object_schema(self.model, self.allowed)
 
 
 @functools.cache
-def _schema(model: type, allowed: AllowedGroups | None) -> Schema:
+def _object_schema(model: type, allowed: AllowedGroups | None) -> Schema:
     """Return the schema of a whole object, with `spec` and `status`, for the CRD and for validation.
 
     `model` is ScheduledMachine, whose embedded objects are limited to the `allowed` API groups. Or it is the
@@ -75,8 +75,8 @@ def _schema(model: type, allowed: AllowedGroups | None) -> Schema:
 _AGE: Final = PrinterColumn(name="Age", path=".metadata.creationTimestamp", type="date")
 
 
-def _provider(name: str, plural: str, short: str, spec: type, *between: PrinterColumn) -> Kind:
-    """Return the Kind of a provider. `between` are its printer columns between Active and NextTransition."""
+def _provider(name: str, plural: str, short: str, spec: type, *extra_columns: PrinterColumn) -> Kind:
+    """Return the Kind of a provider. `extra_columns` come between Active and NextTransition."""
     return Kind(
         group=PROVIDER_GROUP,
         version=PROVIDER_VERSION,
@@ -86,7 +86,7 @@ def _provider(name: str, plural: str, short: str, spec: type, *between: PrinterC
         model=spec,
         columns=(
             PrinterColumn(name="Active", path=".status.active", type="boolean"),
-            *between,
+            *extra_columns,
             PrinterColumn(name="NextTransition", path=".status.nextTransitionTime"),
             _AGE,
         ),
@@ -165,10 +165,10 @@ def kind_of(api_version: str, kind: str) -> Kind | None:
 INSTALL_CRDS: Final = "5spot crds | kubectl apply --server-side -f -"
 """The command that installs or updates the CRDs of a cluster."""
 
-_MOVED: Final = ("clusterctl.cluster.x-k8s.io", "clusterctl.cluster.x-k8s.io/move-hierarchy")
+_CLUSTERCTL_MOVE_LABELS: Final = ("clusterctl.cluster.x-k8s.io", "clusterctl.cluster.x-k8s.io/move-hierarchy")
 """Labels of a CRD. With both, `clusterctl move` takes its objects and all that they own (ADR/0038)."""
 
-_KEPT: Final = {
+_NO_PRUNE_ANNOTATIONS: Final = {
     "argocd.argoproj.io/sync-options": "Prune=false,Delete=false",
     "helm.sh/resource-policy": "keep",
     "kustomize.toolkit.fluxcd.io/prune": "disabled",
@@ -191,8 +191,8 @@ def crd(kind: Kind) -> dict[str, Any]:
         "kind": "CustomResourceDefinition",
         "metadata": {
             "name": f"{kind.plural}.{kind.group}",
-            "labels": dict.fromkeys(_MOVED, ""),
-            "annotations": dict(_KEPT),
+            "labels": dict.fromkeys(_CLUSTERCTL_MOVE_LABELS, ""),
+            "annotations": dict(_NO_PRUNE_ANNOTATIONS),
         },
         "spec": {
             "group": kind.group,
@@ -211,7 +211,7 @@ def crd(kind: Kind) -> dict[str, Any]:
                     "served": True,
                     "storage": True,
                     "subresources": {"status": {}},
-                    "additionalPrinterColumns": [_column(column) for column in kind.columns],
+                    "additionalPrinterColumns": [_crd_column(column) for column in kind.columns],
                     "schema": {"openAPIV3Schema": schema},
                 }
             ],
@@ -219,7 +219,7 @@ def crd(kind: Kind) -> dict[str, Any]:
     }
 
 
-def _column(column: PrinterColumn) -> dict[str, Any]:
+def _crd_column(column: PrinterColumn) -> dict[str, Any]:
     """Return a column of `kubectl get` as an entry of the CRD's `additionalPrinterColumns`."""
     priority = {"priority": 1} if column.wide else {}
     return {"name": column.name, "type": column.type, "jsonPath": column.path, **priority}

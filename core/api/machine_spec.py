@@ -278,23 +278,25 @@ def _needs_agent(field: str, *, is_flag: bool = True) -> Rule:
 
     def holds(spec: Mapping[str, Any]) -> bool:
         reclaim = spec.get("reclaim") or {}
-        has_agent = spec.get("killIfCommands") or any(reclaim.get(it.field) for it in TRIGGERS)
+        has_agent = spec.get("killIfCommands") or any(reclaim.get(trigger.field) for trigger in TRIGGERS)
         return not reclaim.get(field) or bool(has_agent)
 
-    def is_set(name: str, *, is_flag: bool) -> str:
+    def cel_is_set(name: str, *, is_flag: bool) -> str:
         has_field = f"has(self.reclaim.{name})"
         return f"{has_field} && self.reclaim.{name}" if is_flag else has_field
 
     return Rule(
         cel=(
-            f"!(has(self.reclaim) && {is_set(field, is_flag=is_flag)}) || "
+            f"!(has(self.reclaim) && {cel_is_set(field, is_flag=is_flag)}) || "
             "(has(self.killIfCommands) && size(self.killIfCommands) > 0) || "
-            + " || ".join(f"({is_set(it.field, is_flag=not it.annotation)})" for it in TRIGGERS)
+            + " || ".join(
+                f"({cel_is_set(trigger.field, is_flag=not trigger.annotation)})" for trigger in TRIGGERS
+            )
         ),
         holds=holds,
         states="needs " + " or ".join(f"`{name}`" for name in AGENT_FIELDS.split(" or ")),
         remedy=f"{field} needs the node agent; list the owner's programs in spec.killIfCommands, "
-        f"set {' or '.join(it.path for it in TRIGGERS)}, or remove {field}",
+        f"set {' or '.join(trigger.path for trigger in TRIGGERS)}, or remove {field}",
         field=f"reclaim.{field}",
     )
 
@@ -340,7 +342,7 @@ def _refused_with_node(field: str) -> Rule:
     )
 
 
-_TO_CREATE: Final = ("clusterName", "bootstrapSpec", "infrastructureSpec")
+_REQUIRED_FOR_CAPI: Final = ("clusterName", "bootstrapSpec", "infrastructureSpec")
 
 
 @rules(
@@ -350,8 +352,8 @@ _TO_CREATE: Final = ("clusterName", "bootstrapSpec", "infrastructureSpec")
     _needs_agent("awayFor", is_flag=False),
     _AWAY_NEEDS_NODE,
     _WAKE_NEEDS_NODE,
-    *map(_required_without_node, _TO_CREATE),
-    *map(_refused_with_node, (*_TO_CREATE, "machineTemplate", "version", "failureDomain")),
+    *map(_required_without_node, _REQUIRED_FOR_CAPI),
+    *map(_refused_with_node, (*_REQUIRED_FOR_CAPI, "machineTemplate", "version", "failureDomain")),
 )
 @attrs.frozen(kw_only=True)
 class ScheduledMachineSpec:
@@ -461,7 +463,9 @@ class ScheduledMachineSpec:
     @property
     def triggers(self) -> tuple[Trigger, ...]:
         """The triggers that `spec.reclaim` turns on, such as `onUnlock`; not `killIfCommands`."""
-        return tuple([it for it in TRIGGERS if getattr(self.reclaim, it.key)]) if self.reclaim else ()
+        if not self.reclaim:
+            return ()
+        return tuple([trigger for trigger in TRIGGERS if getattr(self.reclaim, trigger.key)])
 
     @property
     def trigger_annotations(self) -> dict[str, str | None]:
@@ -469,7 +473,11 @@ class ScheduledMachineSpec:
 
         The controller writes them on a plain Node, where its agent reads them. None removes the annotation.
         """
-        return {it.annotation: getattr(self.reclaim, it.key, None) for it in TRIGGERS if it.annotation}
+        return {
+            trigger.annotation: getattr(self.reclaim, trigger.key, None)
+            for trigger in TRIGGERS
+            if trigger.annotation
+        }
 
     @property
     def has_agent(self) -> bool:

@@ -16,12 +16,12 @@ from fivespot.core.api.schema import Bounds, Rule, prop, rules
 _ANNOTATION_BYTES: Final = 256 * 1024
 
 
-def _small(annotations: Mapping[str, str]) -> bool:
+def _annotations_fit(annotations: Mapping[str, str]) -> bool:
     """Whether an object's annotations fit into the 256 KiB that the API server allows for all of them."""
     return sum(len(f"{key}{value}".encode()) for key, value in annotations.items()) <= _ANNOTATION_BYTES
 
 
-def _one_controller(metadata: Mapping[str, Any]) -> bool:
+def _has_at_most_one_controller(metadata: Mapping[str, Any]) -> bool:
     """Whether at most one owner reference has `controller: true`, as the API server demands."""
     return sum(owner.get("controller") is True for owner in metadata.get("ownerReferences") or ()) <= 1
 
@@ -34,7 +34,7 @@ _ANNOTATIONS: Final = Bounds(
             # The server accepts upper case in the prefixes of annotations, but not in those of labels.
             holds=lambda value: all(is_qualified_key(key.lower()) for key in value),
         ),
-        Rule(cel="", holds=_small, remedy="keys and values together may have 256 KiB"),
+        Rule(cel="", holds=_annotations_fit, remedy="keys and values together may have 256 KiB"),
     )
 )
 _NOT_EMPTY: Final = Bounds(min_length=1, remedy="write what it names")
@@ -55,7 +55,7 @@ class ManifestOwner:
 @rules(
     Rule(
         cel="",
-        holds=_one_controller,
+        holds=_has_at_most_one_controller,
         remedy="at most one owner may be the controller",
         field="ownerReferences",
     )

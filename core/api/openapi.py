@@ -22,14 +22,14 @@ def openapi(schema: Schema) -> dict[str, Any]:
     node: dict[str, Any] = {}
     if schema.description:
         node["description"] = schema.description
-    node.update(_of_type(schema))
-    node.update(_of_bounds(schema.bounds))
+    node.update(_type_keywords(schema))
+    node.update(_bounds_keywords(schema.bounds))
     if schema.default is not None:
         node["default"] = schema.default
     return node
 
 
-def _of_type(schema: Schema) -> dict[str, Any]:
+def _type_keywords(schema: Schema) -> dict[str, Any]:
     """Return the OpenAPI keywords for the type of a field, with the schemas of its fields or entries."""
     if schema.type is Type.OPEN:
         return {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
@@ -38,11 +38,11 @@ def _of_type(schema: Schema) -> dict[str, Any]:
     if schema.type is Type.ARRAY and schema.item is not None:
         return {"type": "array", "items": openapi(schema.item)}
     if schema.type is Type.OBJECT:
-        return _of_object(schema)
+        return _object_keywords(schema)
     return {"type": schema.type.value}
 
 
-def _of_object(schema: Schema) -> dict[str, Any]:
+def _object_keywords(schema: Schema) -> dict[str, Any]:
     """Return the OpenAPI schema of an object with named fields, including those that the CRD refuses."""
     properties = {name: openapi(child) for name, child in schema.properties.items()}
     # The server silently drops fields that are not in the schema. To be refused, a field has to be in it.
@@ -69,9 +69,13 @@ def forbidden_rule(name: str) -> Rule:
     )
 
 
-def _of_bounds(bounds: Bounds) -> dict[str, Any]:
+def _bounds_keywords(bounds: Bounds) -> dict[str, Any]:
     """Return the OpenAPI keywords that limit a field's value, such as `maxLength`, with its CEL rules."""
-    node = {keyword: value for name, keyword in _KEYWORDS if (value := getattr(bounds, name)) is not None}
+    node: dict[str, Any] = {}
+    for attribute, keyword in _KEYWORDS:
+        limit = getattr(bounds, attribute)
+        if limit is not None:
+            node[keyword] = limit
     if bounds.enum:
         node["enum"] = list(bounds.enum)
     if bounds.map_keys:
@@ -79,15 +83,15 @@ def _of_bounds(bounds: Bounds) -> dict[str, Any]:
         node["x-kubernetes-list-map-keys"] = list(bounds.map_keys)
     rules = (*bounds.rules, *(forbidden_rule(name) for name in bounds.forbidden))
     if rules:
-        node["x-kubernetes-validations"] = [_of_rule(rule) for rule in rules]
+        node["x-kubernetes-validations"] = [_validation_entry(rule) for rule in rules]
     return node
 
 
-def _of_rule(rule: Rule) -> dict[str, Any]:
+def _validation_entry(rule: Rule) -> dict[str, Any]:
     """Return a rule as an entry of the CRD's `x-kubernetes-validations`."""
-    stated: dict[str, Any] = {"rule": rule.cel, "message": rule.remedy}
+    entry: dict[str, Any] = {"rule": rule.cel, "message": rule.remedy}
     if rule.field:
-        stated["fieldPath"] = f".{rule.field}"
+        entry["fieldPath"] = f".{rule.field}"
     if rule.requires:
-        stated["reason"] = "FieldValueRequired"
-    return stated
+        entry["reason"] = "FieldValueRequired"
+    return entry

@@ -9,7 +9,7 @@ import attrs
 
 from fivespot.core.api.machine_spec import EmbeddedTemplate, ScheduledMachineSpec
 
-_SMALL: Final = 1024
+_MAX_UNPACKED_BYTES: Final = 1024
 """Bytes of JSON up to which a spec is not compressed."""
 
 
@@ -43,6 +43,9 @@ def unpacked(fields: Mapping[str, Any]) -> Mapping[str, Any]:
 
 def _pack(template: EmbeddedTemplate) -> EmbeddedTemplate:
     """Return the template with its `spec` as compressed JSON, to save memory. A small spec stays as it is."""
-    if isinstance(template.spec, _Packed) or len(text := json.dumps(template.spec)) <= _SMALL:
+    if isinstance(template.spec, _Packed):
+        return template
+    text = json.dumps(template.spec)
+    if len(text) <= _MAX_UNPACKED_BYTES:
         return template
     return attrs.evolve(template, spec=_Packed(zlib.compress(text.encode(), level=1)))

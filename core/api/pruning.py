@@ -12,27 +12,31 @@ def without_nulls(schema: Schema, value: Any) -> Any:
     Nulls in lists stay, so that validation refuses them. Objects of type OPEN are not changed either. A value
     of another type than the schema's is returned as it is.
     """
-    return _pruned(schema, value, unknown=True)
+    return _pruned(schema, value, keep_unknown=True)
 
 
 def pruned(schema: Schema, value: Any) -> Any:
     """Return a copy of `value` without nulls and without fields that the schema does not have."""
-    return _pruned(schema, value, unknown=False)
+    return _pruned(schema, value, keep_unknown=False)
 
 
-def _pruned(schema: Schema, value: Any, *, unknown: bool) -> Any:
-    """Return a copy of `value` without null fields. Unknown fields are kept only if `unknown` is true."""
+def _pruned(schema: Schema, value: Any, *, keep_unknown: bool) -> Any:
+    """Return a copy of `value` without null fields."""
     if schema.type is Type.OBJECT and isinstance(value, (dict, Mapping)):
         known = schema.properties
-        return {
-            name: _pruned(known[name], item, unknown=unknown)
-            if name in known and not isinstance(item, str)
-            else item
-            for name, item in value.items()
-            if item is not None and (unknown or name in known)
-        }
+        kept = {}
+        for name, item in value.items():
+            if item is None:
+                continue
+            if name in known:
+                kept[name] = (
+                    item if isinstance(item, str) else _pruned(known[name], item, keep_unknown=keep_unknown)
+                )
+            elif keep_unknown:
+                kept[name] = item
+        return kept
     if schema.type is Type.MAP and isinstance(value, Mapping):
         return {name: item for name, item in value.items() if item is not None}
     if schema.type is Type.ARRAY and schema.item is not None and isinstance(value, list):
-        return [_pruned(schema.item, item, unknown=unknown) for item in value]
+        return [_pruned(schema.item, item, keep_unknown=keep_unknown) for item in value]
     return value

@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from fivespot.core import names
 from fivespot.core.api import duration, reasons, reserved
@@ -56,7 +56,26 @@ _STEPS: Final = {
 }
 
 
-def _of_node(key: Key[object]) -> str:
+class _FieldRow(NamedTuple):
+    """The cells of a table row about one field."""
+
+    path: str
+    type: str
+    default: str
+    rule: str
+    description: str
+
+
+class _ReasonRow(NamedTuple):
+    """The cells of a table row about one reason."""
+
+    name: str
+    severity: str
+    meaning: str
+    remedy: str
+
+
+def _node_key_meaning(key: Key[object]) -> str:
     """Describe a label, annotation or taint of a Node: its meaning, who writes it, and when it is removed."""
     steps = ", or ".join(text for step, text in _STEPS.items() if step in key.removed_by)
     removal = f", and removed when {steps}" if steps else ""
@@ -77,7 +96,7 @@ _NAMES: Final[Sequence[tuple[str, str]]] = (
         names.TEMPLATE_KEYS,
         "annotation on a Machine: the labels and annotations that come from `machineTemplate`",
     ),
-    *((key.name, _of_node(key)) for key in TABLE),
+    *((key.name, _node_key_meaning(key)) for key in TABLE),
     (names.RECLAIM_HOLD, "annotation on a ScheduledMachine: a copy of the hold"),
     (
         names.RECLAIM_RELEASE,
@@ -116,52 +135,57 @@ _RESERVED: Final = (
 
 def api_reference() -> str:
     """Return the API reference, as one page of Markdown."""
-    parts = ["# API reference", _INTRODUCTION.rstrip(), _kinds()]
+    parts = ["# API reference", _INTRODUCTION.rstrip(), _table_of_kinds()]
     seen: _Seen = {}
-    parts.extend(_kind(kind, seen) for kind in KINDS)
+    parts.extend(_kind_section(kind, seen) for kind in KINDS)
     parts.append("## What a provider publishes")
     parts.append(_CONTRACT.rstrip())
-    parts.append(_status(_described("status", schema_of(ProviderStatus), "", seen)))
+    parts.append(_status_table(_rows_with_references("status", schema_of(ProviderStatus), "", seen)))
     parts.append("The reasons of `Ready`:")
-    parts.append(_terms(reasons.PROVIDER_REASONS.items()))
+    parts.append(_bullet_list(reasons.PROVIDER_REASONS.items()))
     parts.append("## Reserved keys")
     parts.extend(f"{title}: {', '.join(f'`{key}`' for key in keys)}." for title, keys in _RESERVED)
     parts.append("## Names")
-    parts.append(_terms(_NAMES))
+    parts.append(_bullet_list(_NAMES))
     parts.append("## Conditions of a ScheduledMachine")
-    parts.append(_terms(reasons.CONDITION_TYPES.items()))
+    parts.append(_bullet_list(reasons.CONDITION_TYPES.items()))
     parts.append("## Reasons of conditions and Events")
     parts.append("[The runbook](runbook.md#severities) says what each severity does.")
-    rows = [*map(_reason, reasons.REASONS)]
-    parts.append(_table(("reason", "severity", "meaning", "remedy"), [row for row in rows if row[3]]))
+    rows = [*map(_reason_row, reasons.REASONS)]
+    parts.append(_table(("reason", "severity", "meaning", "remedy"), [row for row in rows if row.remedy]))
     parts.append("These reasons are routine, and need no remedy:")
-    parts.append(_terms(_routine(row) for row in rows if not row[3]))
+    parts.append(_bullet_list(_routine_term(row) for row in rows if not row.remedy))
     return "\n\n".join(parts) + "\n"
 
 
-def _reason(name: str) -> _Row:
-    """Return the API reference's table row for a condition's reason: name, severity, meaning and remedy."""
-    row = reasons.REASONS[name]
-    severity = [row.severity.name.lower(), *(f"{it.name.lower()} on `{on}`" for on, it in row.on.items())]
-    event = f"; its Event is {row.event}" if row.event else ""
-    return f"`{name}`", ", ".join(severity) + event, row.meaning, row.remedy.format(machine="sm/NAME")
+def _reason_row(name: str) -> _ReasonRow:
+    """Return the API reference's table row for a condition's reason."""
+    reason = reasons.REASONS[name]
+    severities = [reason.severity.name.lower()]
+    severities += [f"{severity.name.lower()} on `{condition}`" for condition, severity in reason.on.items()]
+    event = f"; its Event is {reason.event}" if reason.event else ""
+    return _ReasonRow(
+        name=f"`{name}`",
+        severity=", ".join(severities) + event,
+        meaning=reason.meaning,
+        remedy=reason.remedy.format(machine="sm/NAME"),
+    )
 
 
-def _routine(row: _Row) -> tuple[str, str]:
+def _routine_term(row: _ReasonRow) -> tuple[str, str]:
     """Shorten the table row of a reason without a remedy to name and meaning, for a bullet list.
 
     Remarks after the severity "routine", such as the type of its Event, move behind the meaning.
     """
-    name, severity, meaning, _ = row
-    return name.strip("`"), meaning + severity.removeprefix("routine")
+    return row.name.strip("`"), row.meaning + row.severity.removeprefix("routine")
 
 
-def _terms(meanings: Iterable[tuple[str, str]]) -> str:
+def _bullet_list(meanings: Iterable[tuple[str, str]]) -> str:
     """Return a Markdown bullet list of names, each with its meaning."""
     return "\n".join(f"* `{name}`: {text}" for name, text in meanings)
 
 
-def _kinds() -> str:
+def _table_of_kinds() -> str:
     """Return the Markdown table of all kinds that opens the API reference, with links to their sections."""
     rows = [
         (
@@ -175,7 +199,7 @@ def _kinds() -> str:
     return _table(("kind", "group and version", "plural", "short"), rows)
 
 
-def _kind(kind: Kind, seen: _Seen) -> str:
+def _kind_section(kind: Kind, seen: _Seen) -> str:
     """Return the API reference's section on one kind: its kubectl columns, its spec and its status.
 
     `seen` records where the page has described fields and rules before, so that they are not repeated.
@@ -184,105 +208,117 @@ def _kind(kind: Kind, seen: _Seen) -> str:
     parts = [f"## {kind.name}", schema.description]
     columns = (f"{column.name} (with `-o wide`)" if column.wide else column.name for column in kind.columns)
     parts.append(f"`kubectl get {kind.short}` shows {', '.join(columns)}.")
-    name_rules = [_stated(rule) for rule in schema.bounds.rules if rule.field == "metadata.name"]
+    name_rules = [_rule_text(rule) for rule in schema.bounds.rules if rule.field == "metadata.name"]
     if name_rules:
         parts.append(f"The name of the object: {'; '.join(name_rules)}.")
-    fields = _described("spec", schema.properties["spec"], kind.name, seen, above=schema)
+    fields = _rows_with_references("spec", schema.properties["spec"], kind.name, seen, parent=schema)
     parts.append(_table(("field", "type", "default", "rule", "what it is"), list(fields)))
     if kind is SCHEDULED_MACHINE:
         parts.append("Only the controller writes the status.")
-        parts.append(_status(_described("status", schema.properties["status"], kind.name, seen)))
+        parts.append(
+            _status_table(_rows_with_references("status", schema.properties["status"], kind.name, seen))
+        )
     else:
         parts.append("Its status is [what every provider publishes](#what-a-provider-publishes).")
     return "\n\n".join(parts)
 
 
-def _status(rows: Iterable[_Row]) -> str:
-    """Return the Markdown table of status fields. It omits the columns "default" and "rule" of `rows`."""
-    return _table(("field", "type", "what it is"), [(row[0], row[1], row[4]) for row in rows])
+def _status_table(rows: Iterable[_FieldRow]) -> str:
+    """Return the Markdown table of status fields, which has no defaults or rules."""
+    return _table(("field", "type", "what it is"), [(row.path, row.type, row.description) for row in rows])
 
 
-def _described(
-    root: str, schema: Schema, section: str, seen: _Seen, above: Schema | None = None
-) -> Iterator[_Row]:
-    """Yield the API reference's row for each field below `root`: path, type, default, rule, description.
+def _rows_with_references(
+    root: str, schema: Schema, section: str, seen: _Seen, parent: Schema | None = None
+) -> Iterator[_FieldRow]:
+    """Yield the rows of the fields below `root`, which is "spec" or "status".
 
-    `root` is "spec" or "status", and `schema` is its schema. `above` is the parent's schema, which may have
-    more rules. Nested fields and long rules that the page has shown before become references to that place.
-    `seen` records these places, and gets the new ones under the heading `section`.
+    Nested fields and long rules that the page has shown before become references to that place. `seen`
+    records these places, and gets the new ones under the heading `section`.
     """
-
-    def earlier(key: object, path: str) -> str:
-        """Return a reference to where the page first showed `key`, some fields or a rule; empty if here."""
-        there, first = seen.setdefault(key, (section, path))
-        if there != section:
-            return f"`{first}` of [{there}](#{there.lower()})"
-        return "" if first == path else f"`{first}`"
-
-    rows = _rows(root, schema, above)
-    referred: tuple[str, ...] = ()
-    for path, (kind, default, rule, text) in rows.items():
-        if path.startswith(referred):
+    rows = _rows_by_path(root, schema, parent)
+    omitted_prefixes: tuple[str, ...] = ()
+    for path, row in rows.items():
+        if path.startswith(omitted_prefixes):
             continue
-        inside = (f"{path}.", f"{path}[]")
-        fields = tuple((at.removeprefix(path), row) for at, row in rows.items() if at.startswith(inside))
-        if same_fields := fields and earlier(fields, path):
-            referred += inside
-        same_rule = root == "spec" and len(rule) > _LONG_RULE and earlier(rule, path)
-        said = f"{text} Fields as in {same_fields}." if same_fields else text
-        yield f"`{path}`", kind, default, f"as for {same_rule}" if same_rule else rule, said
+        child_prefixes = (f"{path}.", f"{path}[]")
+        children = tuple(
+            child._replace(path=child.path.removeprefix(path))
+            for child in rows.values()
+            if child.path.startswith(child_prefixes)
+        )
+        description = row.description
+        same_fields = _earlier_place(seen, children, section, path) if children else ""
+        if same_fields:
+            omitted_prefixes += child_prefixes
+            description += f" Fields as in {same_fields}."
+        has_long_rule = root == "spec" and len(row.rule) > _LONG_RULE
+        same_rule = _earlier_place(seen, row.rule, section, path) if has_long_rule else ""
+        rule = f"as for {same_rule}" if same_rule else row.rule
+        yield row._replace(path=f"`{path}`", rule=rule, description=description)
 
 
-def _rows(root: str, schema: Schema, above: Schema | None) -> dict[str, tuple[str, str, str, str]]:
-    """Return type, default, rule and description of each field below `root`, by its path.
+def _earlier_place(seen: _Seen, content: object, section: str, path: str) -> str:
+    """Return a reference to where the page first showed `content`. If that is here, only record it."""
+    first_section, first_path = seen.setdefault(content, (section, path))
+    if first_section != section:
+        return f"`{first_path}` of [{first_section}](#{first_section.lower()})"
+    return "" if first_path == path else f"`{first_path}`"
 
-    `above` is the parent's schema, which may have more rules for these fields.
-    """
-    outer = [(rule.field, rule) for rule in (above.bounds.rules if above else ())]
-    outer += [
-        (f"{path}.{rule.field}", rule) for path, node in walk(schema, root) for rule in node.bounds.rules
-    ]
-    required = set(_required(root, schema))
+
+def _rows_by_path(root: str, schema: Schema, parent: Schema | None) -> dict[str, _FieldRow]:
+    """Return the row of each field below `root`. The schema `parent` may have more rules for these fields."""
+    # A rule of an object is shown at the field that it names.
+    rules_with_paths = [(rule.field, rule) for rule in parent.bounds.rules] if parent else []
+    for path, node in walk(schema, root):
+        rules_with_paths += [(f"{path}.{rule.field}", rule) for rule in node.bounds.rules]
+    required = set(_required_paths(root, schema))
     rows = {}
     for path, node in walk(schema, root):
-        if path == root and not _rules(node):
+        if path == root and not _rule_phrases(node):
             continue
         if path.endswith("[]") and (root == "status" or node.type is not Type.OBJECT):
             continue  # the row of its list describes it
-        rule = "; ".join(
-            dict.fromkeys([*_rules(node), *(_stated(rule) for field, rule in outer if field == path)])
+        phrases = _rule_phrases(node)
+        phrases += [_rule_text(rule) for rule_path, rule in rules_with_paths if rule_path == path]
+        rows[path] = _FieldRow(
+            path=path,
+            type=_type_name(node),
+            default="*required*" if path in required else _default_text(node),
+            rule="; ".join(dict.fromkeys(phrases)),
+            description=" ".join(node.description.split()),
         )
-        default = "*required*" if path in required else _default(node)
-        rows[path] = (_type(node), default, rule, " ".join(node.description.split()))
     return rows
 
 
-def _required(path: str, schema: Schema) -> Iterator[str]:
+def _required_paths(path: str, schema: Schema) -> Iterator[str]:
     """Yield the paths of the fields below `path` that a manifest must set."""
     for below, node in walk(schema, path):
         # The API server fills in defaults, so these fields may be left out.
         yield from (f"{below}.{name}" for name in node.required if node.properties[name].default is None)
 
 
-def _stated(rule: Rule | Bounds) -> str:
+def _rule_text(rule: Rule | Bounds) -> str:
     """Return the text of a rule for the API reference."""
     return rule.states or rule.remedy.removeprefix("write ")
 
 
-def _rules(node: Schema) -> list[str]:
+def _rule_phrases(node: Schema) -> list[str]:
     """Return the phrases that say which values a field accepts, for the API reference's column "rule"."""
     bounds = node.bounds
-    rules = [_stated(bounds) if bounds.pattern else _words(node)]
-    rules += [_stated(rule) for rule in bounds.rules if not rule.field]
-    if _type(node) in ("duration", "instant"):
+    rules = [_rule_text(bounds) if bounds.pattern else _limit_phrase(node)]
+    rules += [_rule_text(rule) for rule in bounds.rules if not rule.field]
+    if _type_name(node) in ("duration", "instant"):
         rules = [text for text in rules if text != rules[0]]  # the introduction has their grammar
     rules += [f"no `{name}`" for name in bounds.forbidden]
-    if node.item is not None and node.item.type is not Type.OBJECT and (each := _rules(node.item)):
-        rules.append(f"each value: {', '.join(each)}")
+    if node.item is not None and node.item.type is not Type.OBJECT:
+        item_rules = _rule_phrases(node.item)
+        if item_rules:
+            rules.append(f"each value: {', '.join(item_rules)}")
     return [text for text in dict.fromkeys(rules) if text]
 
 
-def _words(node: Schema) -> str:
+def _limit_phrase(node: Schema) -> str:
     """Return a field's enum, range or length limit in words, for the API reference; empty without one."""
     bounds = node.bounds
     if bounds.enum:
@@ -300,18 +336,18 @@ def _words(node: Schema) -> str:
     return ""
 
 
-def _type(node: Schema) -> str:
+def _type_name(node: Schema) -> str:
     """Return a field's type as the API reference names it, such as `duration` or `list of string`."""
     if node.bounds.pattern == duration.PATTERN:
         return "duration"
     if node.bounds.format == "date-time":
         return "instant"
     if node.item is not None:
-        return f"{'list' if node.type is Type.ARRAY else 'mapping'} of {_type(node.item)}"
+        return f"{'list' if node.type is Type.ARRAY else 'mapping'} of {_type_name(node.item)}"
     return "any object" if node.type is Type.OPEN else node.type.value
 
 
-def _default(node: Schema) -> str:
+def _default_text(node: Schema) -> str:
     """Return the default that the API server fills into a field, as Markdown; empty without one."""
     if node.default is None:
         return ""
@@ -319,5 +355,6 @@ def _default(node: Schema) -> str:
 
 
 def _table(header: _Row, rows: Sequence[_Row]) -> str:
-    lines = [header, ["---"] * len(header), *([cell.replace("|", "\\|") for cell in row] for row in rows)]
+    escaped_rows = [[cell.replace("|", "\\|") for cell in row] for row in rows]
+    lines = [header, ["---"] * len(header), *escaped_rows]
     return "\n".join(f"| {' | '.join(line)} |" for line in lines)

@@ -23,10 +23,10 @@ def _unchanged_while_machine(field: str, defaults: Mapping[str, Any] | None = No
     `defaults` are those that the server fills into the field.
     """
     return Rule(
-        cel=f"!(has(oldSelf.status) && has(oldSelf.status.machineRef)) || {_same_cel(field)}",
+        cel=f"!(has(oldSelf.status) && has(oldSelf.status.machineRef)) || {_cel_is_unchanged(field)}",
         holds=lambda new, old: (
             (old.get("status") or {}).get("machineRef") is None
-            or _value(new, field, defaults) == _value(old, field, defaults)
+            or _stored_value(new, field, defaults) == _stored_value(old, field, defaults)
         ),
         remedy=f"spec.{field}: {_IMMUTABLE}",
         field=f"spec.{field}",
@@ -41,10 +41,10 @@ def _unchanged_with_node(field: str, defaults: Mapping[str, Any] | None = None) 
     After such a change, the old Node would stay open.
     """
     return Rule(
-        cel=f"!(has(self.spec.node) || has(oldSelf.spec.node)) || {_same_cel(field)}",
+        cel=f"!(has(self.spec.node) || has(oldSelf.spec.node)) || {_cel_is_unchanged(field)}",
         holds=lambda new, old: (
-            (_value(new, "node") is None and _value(old, "node") is None)
-            or _value(new, field, defaults) == _value(old, field, defaults)
+            (_stored_value(new, "node") is None and _stored_value(old, "node") is None)
+            or _stored_value(new, field, defaults) == _stored_value(old, field, defaults)
         ),
         remedy=f"spec.{field}: delete the machine and create it again: with spec.node, it cannot change",
         field=f"spec.{field}",
@@ -53,7 +53,7 @@ def _unchanged_with_node(field: str, defaults: Mapping[str, Any] | None = None) 
     )
 
 
-def _same_cel(field: str) -> str:
+def _cel_is_unchanged(field: str) -> str:
     """Return a CEL expression that is true if an update leaves `field` of the spec unchanged."""
     return (
         f"(has(self.spec.{field}) == has(oldSelf.spec.{field}) && "
@@ -61,7 +61,7 @@ def _same_cel(field: str) -> str:
     )
 
 
-def _value(machine: Mapping[str, Any], field: str, defaults: Mapping[str, Any] | None = None) -> Any:
+def _stored_value(machine: Mapping[str, Any], field: str, defaults: Mapping[str, Any] | None = None) -> Any:
     """Return `spec.<field>` of a manifest as the API server would store it, to compare old and new.
 
     `defaults` are the values that the server fills into that field if it is a mapping.

@@ -31,7 +31,7 @@ def _at_most(limit: int, item: Bounds | None = None) -> Bounds:
     return Bounds(max_items=limit, remedy=f"write at most {limit} entries", item=item)
 
 
-def _tokens(token: str, remedy: str) -> Bounds:
+def _day_or_hour_bounds(token: str, remedy: str) -> Bounds:
     """Return the schema bounds of a list of days or hours, with entries such as `mon-wed,fri` or `9-17`.
 
     `token` is the regex of one day or hour. `remedy` is the error message for an entry that does not match.
@@ -42,11 +42,11 @@ def _tokens(token: str, remedy: str) -> Bounds:
     return _at_most(100, Bounds(pattern=f"^{part}(,{part})*$", min_length=1, max_length=256, remedy=remedy))
 
 
-DAYS: Final = _tokens(
+DAYS: Final = _day_or_hour_bounds(
     "(mon|tue|wed|thu|fri|sat|sun)",
     "write days in lower case as mon tue wed thu fri sat sun, ranges as mon-fri, several with commas",
 )
-HOURS: Final = _tokens(
+HOURS: Final = _day_or_hour_bounds(
     r"\+?0*([0-9]|1[0-9]|2[0-3])",
     "write whole hours 0 to 23, ranges as 9-17 (both included), several with commas; for minutes use windows",
 )

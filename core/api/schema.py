@@ -108,11 +108,11 @@ def prop(
 def rules(*given: Rule) -> Callable[[type], type]:
     """Return a decorator that adds rules about the whole object to an attrs model."""
 
-    def mark(cls: type) -> type:
+    def add_rules(cls: type) -> type:
         cls.__fivespot_bounds__ = Bounds(rules=given)  # type: ignore[attr-defined]
         return cls
 
-    return mark
+    return add_rules
 
 
 class Type(enum.Enum):
@@ -164,7 +164,7 @@ def schema_of(model: type) -> Schema:
         if meta is None:
             continue  # `metadata`, which the API server defines
         name = wire_name(field)
-        node = _of_type(hints[field.name], meta.bounds)
+        node = _field_schema(hints[field.name], meta.bounds)
         properties[name] = attrs.evolve(
             node, description=meta.description or node.description, default=meta.default, attribute=field.name
         )
@@ -179,7 +179,7 @@ def schema_of(model: type) -> Schema:
     )
 
 
-def _of_type(hint: Any, bounds: Bounds) -> Schema:
+def _field_schema(hint: Any, bounds: Bounds) -> Schema:
     """Return the schema of a model's field from its type annotation `hint` and its declared `bounds`.
 
     `X | None` has the schema of X. A nested model keeps its own rules, and gets those of the field, too.
@@ -187,28 +187,28 @@ def _of_type(hint: Any, bounds: Bounds) -> Schema:
     origin = typing.get_origin(hint)
     if origin in (Union, types.UnionType):
         inner = [arg for arg in typing.get_args(hint) if arg is not type(None)]
-        return _of_type(inner[0], bounds)
+        return _field_schema(inner[0], bounds)
     if origin is tuple:
-        item = _of_type(typing.get_args(hint)[0], bounds.item or NO_BOUNDS)
+        item = _field_schema(typing.get_args(hint)[0], bounds.item or NO_BOUNDS)
         return Schema(type=Type.ARRAY, bounds=bounds, item=item)
     if origin is not None and issubclass(origin, Mapping):
         value = typing.get_args(hint)[1]
         if value is Any:
             return Schema(type=Type.OPEN, bounds=bounds)
-        return Schema(type=Type.MAP, bounds=bounds, item=_of_type(value, bounds.item or NO_BOUNDS))
+        return Schema(type=Type.MAP, bounds=bounds, item=_field_schema(value, bounds.item or NO_BOUNDS))
     if attrs.has(hint) and hint is not Duration:
         node = schema_of(hint)
         merged = attrs.evolve(bounds, rules=node.bounds.rules + bounds.rules)
         return attrs.evolve(node, bounds=merged)
-    return _of_scalar(hint, bounds)
+    return _scalar_schema(hint, bounds)
 
 
-def _of_scalar(hint: Any, bounds: Bounds) -> Schema:
+def _scalar_schema(hint: Any, bounds: Bounds) -> Schema:
     """Return the schema of a field with a single value. Durations, instants and enums are strings in JSON."""
     if hint is Duration:
-        return Schema(type=Type.STRING, bounds=_of_duration(bounds))
+        return Schema(type=Type.STRING, bounds=_with_duration_checks(bounds))
     if hint is datetime:
-        return Schema(type=Type.STRING, bounds=_of_instant(bounds))
+        return Schema(type=Type.STRING, bounds=_with_instant_checks(bounds))
     if isinstance(hint, type) and issubclass(hint, TextEnum):
         return Schema(
             type=Type.STRING, bounds=attrs.evolve(bounds, enum=tuple(member.value for member in hint))
@@ -219,7 +219,7 @@ def _of_scalar(hint: Any, bounds: Bounds) -> Schema:
     return Schema(type=kinds[hint], bounds=bounds)
 
 
-def _of_duration(bounds: Bounds) -> Bounds:
+def _with_duration_checks(bounds: Bounds) -> Bounds:
     """Return a field's `bounds` with the checks of every duration added: a form such as `90s`, up to 24h."""
     # The pattern alone would let 99999999h pass; CEL's own duration() reads the same units.
     cel = f"!self.matches('{PATTERN}') || duration(self) <= duration('24h')"
@@ -227,7 +227,7 @@ def _of_duration(bounds: Bounds) -> Bounds:
     return attrs.evolve(bounds, pattern=PATTERN, remedy=REMEDY, max_length=9, rules=(*bounds.rules, limit))
 
 
-def _of_instant(bounds: Bounds) -> Bounds:
+def _with_instant_checks(bounds: Bounds) -> Bounds:
     """Return a field's `bounds` with the checks of every timestamp added: RFC 3339 with an offset."""
     remedy = "write an RFC 3339 instant with an offset, such as 2026-03-02T09:00:00Z"
     return attrs.evolve(bounds, format="date-time", pattern=_INSTANT_PATTERN, max_length=35, remedy=remedy)

@@ -30,48 +30,53 @@ def problems_of(schema: Schema, value: Any, path: str = "") -> tuple[InvalidSpec
 def _checker(schema: Schema) -> _Check:
     """Return the function that checks a value of this schema. It has only the steps that the schema needs."""
     bounds = schema.bounds
-    wrong_type = _TYPE_CHECKS[schema.type]
-    below = _below(schema)
-    limits = list(_limits(schema))
+    type_problem_of = _TYPE_CHECKS[schema.type]
+    check_children = _children_checker(schema)
+    bound_tests = list(_bound_tests(schema))
     rules = [rule for rule in (*bounds.rules, *map(forbidden_rule, bounds.forbidden)) if not rule.transition]
 
     def check(value: Any, path: str) -> Sequence[InvalidSpec]:
-        if problem := wrong_type(value):
+        if problem := type_problem_of(value):
             return [InvalidSpec(path, value, advice.for_type(schema, value, problem))]
         # Do not check the entries of a list that is too long: report one problem, not a hundred thousand.
-        for holds, remedy in limits:
+        for holds, remedy in bound_tests:
             if not holds(value):
                 return [InvalidSpec(path, value, bounds.remedy or remedy)]
-        if below is not None and (errors := below(value, path)):
-            return errors
+        if check_children is not None:
+            errors = check_children(value, path)
+            if errors:
+                return errors
         # Rules may rely on types and bounds, as in CEL, so they are checked last.
         return [_refused_by(rule, value, path) for rule in rules if not rule.holds(value)] if rules else ()
 
     return check
 
 
-def _below(schema: Schema) -> _Check | None:
+def _children_checker(schema: Schema) -> _Check | None:
     """Return the check of the fields or entries of a value; None if the schema describes none."""
     if schema.type is Type.OBJECT:
         children = {name: _checker(child) for name, child in schema.properties.items()}
-        return functools.partial(_properties, schema, children)
-    return functools.partial(_entries, schema, _checker(schema.item)) if schema.item is not None else None
+        return functools.partial(_problems_of_fields, schema, children)
+    if schema.item is None:
+        return None
+    return functools.partial(_problems_of_entries, schema, _checker(schema.item))
 
 
-def _entries(schema: Schema, check: _Check, value: Any, path: str) -> list[InvalidSpec]:
+def _problems_of_entries(schema: Schema, check: _Check, value: Any, path: str) -> list[InvalidSpec]:
     """Return the problems in the entries of a list or map: duplicates, and what `check` finds in each.
 
     A null value in a map counts as absent, as it does for the API server.
     """
-    errors = list(_repeated(schema.bounds, value, path))
+    errors = list(_duplicate_entries(schema.bounds, value, path))
     is_list = isinstance(value, list)
-    for key, item in enumerate(value) if is_list else value.items():
+    entries = enumerate(value) if is_list else value.items()
+    for key, item in entries:
         if is_list or item is not None:
             errors += check(item, json_path(path, key))
     return errors
 
 
-def _properties(
+def _problems_of_fields(
     schema: Schema, children: Mapping[str, _Check], value: Mapping[str, Any], path: str
 ) -> list[InvalidSpec]:
     """Return the problems in the fields of an object: missing, unknown and invalid ones.
@@ -80,8 +85,8 @@ def _properties(
     without `spec.node`.
     """
     errors = []
-    demanded = [rule.field for rule in schema.bounds.rules if rule.requires and not rule.holds(value)]
-    for name in (*schema.required, *demanded):
+    required_by_rule = [rule.field for rule in schema.bounds.rules if rule.requires and not rule.holds(value)]
+    for name in (*schema.required, *required_by_rule):
         # The server fills in defaults before it checks for missing fields.
         if value.get(name) is None and schema.properties[name].default is None:
             remedy = advice.for_missing(schema.properties[name])
@@ -98,13 +103,16 @@ def _properties(
 def _refused_by(rule: Rule, value: Any, path: str) -> InvalidSpec:
     """Return the error for a `value` at `path` that breaks a rule. It names the rule's field, if any."""
     field = ".".join(part for part in (path, rule.field) if part)
-    return InvalidSpec(field, value_at(value, *filter(None, rule.field.split("."))), rule.remedy)
+    refused_value = value_at(value, *rule.field.split(".")) if rule.field else value
+    return InvalidSpec(field, refused_value, rule.remedy)
 
 
-def _repeated(bounds: Bounds, value: Any, path: str) -> Iterator[InvalidSpec]:
+def _duplicate_entries(bounds: Bounds, value: Any, path: str) -> Iterator[InvalidSpec]:
     """Yield a problem for each entry of a list that has the same `map_keys` as an earlier entry."""
+    if not bounds.map_keys:
+        return
     seen = set()
-    for index, item in enumerate(value if bounds.map_keys else ()):
+    for index, item in enumerate(value):
         key = tuple(item.get(name) for name in bounds.map_keys) if isinstance(item, Mapping) else ()
         if not all(isinstance(part, str) for part in key):
             continue  # the type check refuses it
@@ -114,20 +122,12 @@ def _repeated(bounds: Bounds, value: Any, path: str) -> Iterator[InvalidSpec]:
         seen.add(key)
 
 
-def _limits(schema: Schema) -> Iterator[tuple[Callable[[Any], object], str]]:
+def _bound_tests(schema: Schema) -> Iterator[tuple[Callable[[Any], object], str]]:
     """Yield a test and its remedy for each bound of the schema."""
     bounds = schema.bounds
     if bounds.enum:
         yield bounds.enum.__contains__, f"write one of {', '.join(bounds.enum)}"
-    least, most, remedy = {
-        Type.STRING: (bounds.min_length or 0, bounds.max_length, "write {0} to {1} characters"),
-        Type.ARRAY: (bounds.min_items or 0, bounds.max_items, "write {0} to {1} entries"),
-    }.get(schema.type, (0, bounds.max_properties, "write at most {1} keys"))
-    if least or most is not None:
-        yield (
-            lambda value: least <= len(value) and (most is None or len(value) <= most),
-            remedy.format(least, most),
-        )
+    yield from _length_tests(schema)
     low = bounds.minimum
     high = bounds.maximum
     if low is not None or high is not None:
@@ -137,12 +137,32 @@ def _limits(schema: Schema) -> Iterator[tuple[Callable[[Any], object], str]]:
         )
     if bounds.pattern is not None:
         # Python's `$` also matches before a final newline, RE2's does not.
-        yield re.compile(re.sub(r"\$$", r"\\Z", bounds.pattern)).search, f"it must match {bounds.pattern}"
+        pattern = re.compile(re.sub(r"\$$", r"\\Z", bounds.pattern))
+        yield pattern.search, f"it must match {bounds.pattern}"
     if bounds.format == "date-time":
         yield instant_or_none, "write a date-time"
 
 
-def _mapping_type(value: Any) -> str | None:
+def _length_tests(schema: Schema) -> Iterator[tuple[Callable[[Any], object], str]]:
+    """Yield a test and its remedy if the schema limits the length of a text, a list or a mapping."""
+    bounds = schema.bounds
+    if schema.type is Type.STRING:
+        least = bounds.min_length or 0
+        most = bounds.max_length
+        remedy = f"write {least} to {most} characters"
+    elif schema.type is Type.ARRAY:
+        least = bounds.min_items or 0
+        most = bounds.max_items
+        remedy = f"write {least} to {most} entries"
+    else:
+        least = 0
+        most = bounds.max_properties
+        remedy = f"write at most {most} keys"
+    if least or most is not None:
+        yield lambda value: least <= len(value) and (most is None or len(value) <= most), remedy
+
+
+def _mapping_problem(value: Any) -> str | None:
     """Return what to write instead if `value` is not a mapping with string keys; None if it is one."""
     if not isinstance(value, (dict, Mapping)):  # dict first: the abstract class is slow
         return "write a mapping (key: value)"
@@ -152,7 +172,7 @@ def _mapping_type(value: Any) -> str | None:
     return None
 
 
-def _integer_type(value: Any) -> str | None:
+def _integer_problem(value: Any) -> str | None:
     """Return what to write instead if the API server would not take `value` as an integer; else None."""
     # JSON does not distinguish 50.0 from 50.
     whole = isinstance(value, float) and value.is_integer()
@@ -162,11 +182,11 @@ def _integer_type(value: Any) -> str | None:
 
 
 _TYPE_CHECKS: Mapping[Type, Callable[[Any], str | None]] = {
-    Type.OBJECT: _mapping_type,
-    Type.MAP: _mapping_type,
-    Type.OPEN: _mapping_type,
+    Type.OBJECT: _mapping_problem,
+    Type.MAP: _mapping_problem,
+    Type.OPEN: _mapping_problem,
     Type.ARRAY: lambda value: None if isinstance(value, list) else "write a list (- item)",
     Type.STRING: lambda value: None if isinstance(value, str) else "write a text: quote it",
-    Type.INTEGER: _integer_type,
+    Type.INTEGER: _integer_problem,
     Type.BOOLEAN: lambda value: None if isinstance(value, bool) else "write true or false, without quotes",
 }
