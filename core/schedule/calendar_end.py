@@ -37,10 +37,10 @@ class CalendarEnd:
 
     def warning(self, now: datetime) -> str | None:
         """Return what happens and what to do, if the calendar has ended or ends within `NOTICE`."""
-        left = self.timestamp - now.timestamp()
-        if left > NOTICE.total_seconds():
+        seconds_left = self.timestamp - now.timestamp()
+        if seconds_left > NOTICE.total_seconds():
             return None
-        ends = "ends" if left > 0 else "ended"
+        ends = "ends" if seconds_left > 0 else "ended"
         return f"the calendar {ends} on {self.last_day}; after that day, {_AFTERWARDS[self.field]}"
 
 
@@ -54,18 +54,21 @@ def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
     """
     spec = schedule["spec"]
     annotations = schedule["metadata"].get("annotations") or {}
-    days = {}
-    for field, text in ((VALID_THROUGH, spec.get("validThrough")), (_DAYS, annotations.get(CALENDAR_DAYS))):
+    last_day_by_field = {}
+    for field, text in (
+        (VALID_THROUGH, spec.get("validThrough")),
+        (_DAYS, annotations.get(CALENDAR_DAYS)),
+    ):
         with contextlib.suppress(ValueError):  # no schema checks an annotation
-            days[field] = date.fromisoformat((text or "").rpartition("/")[2])
-    if not days:
+            last_day_by_field[field] = date.fromisoformat((text or "").rpartition("/")[2])
+    if not last_day_by_field:
         return None
-    field = min(days, key=days.__getitem__)
+    field = min(last_day_by_field, key=last_day_by_field.__getitem__)
+    last_day = last_day_by_field[field]
+    zone = zones.zone(spec.get("timezone") or zones.DEFAULT)
     # The next midnight may be in the year 10000.
-    last = datetime.combine(
-        days[field], time(23, 59, 59, fold=1), zones.zone(spec.get("timezone") or zones.DEFAULT)
-    )
-    return CalendarEnd(field=field, last_day=days[field], timestamp=last.timestamp() + 1)
+    last_second = datetime.combine(last_day, time(23, 59, 59, fold=1), zone)
+    return CalendarEnd(field=field, last_day=last_day, timestamp=last_second.timestamp() + 1)
 
 
 def missing_holidays(holidays: Sequence[str], now: datetime) -> str | None:

@@ -1,7 +1,7 @@
 """Dates that a spec closes, and that the window of the day before or after still reaches into."""
 
 from collections.abc import Iterator
-from typing import Final
+from typing import Final, NamedTuple
 
 from fivespot.core.api.schedules import TimeBasedSpec
 from fivespot.core.schedule import grammar
@@ -13,6 +13,15 @@ _WHOLE_DAY: Final = (0, DAY)
 _OTHER_WAY: Final = "or keep the closed dates in a schedule of their own, and combine both with allOf"
 
 
+class _Closure(NamedTuple):
+    """A part of some days that a field means to close. `seconds` are its start and end after midnight."""
+
+    field: str
+    value: str
+    days: Days
+    seconds: tuple[int, int]
+
+
 def dates_still_open(spec: ScheduleSpec, line: Line, today: int | None) -> Iterator[tuple[str, str, str]]:
     """Yield field, value and `lint`'s advice for closed dates on which the schedule is still active.
 
@@ -20,52 +29,59 @@ def dates_still_open(spec: ScheduleSpec, line: Line, today: int | None) -> Itera
     has the active local times of `spec`. `holidays` and `overrides` each yield only their first such date.
     Dates before `today`, in days since 1970, do not count.
     """
-    for entries in (_holidays(spec), _overrides(spec)):
-        found = (
-            (field, text, said)
-            for field, text, days, closed in entries
-            # The other dates of a range are like its second one, or end like its last one.
-            for day in sorted({days.first, min(days.first + 1, days.last), days.last})
-            if (today is None or day >= today) and (said := _advice(spec, line, day, *closed))
-        )
-        if first := next(found, None):
-            field, text, advice = first
-            others = len({other for other, _, _ in found} - {field})
-            yield field, text, f"{advice}; the same goes for {others} more" if others else advice
+    for closures in (_holiday_closures(spec), _override_closures(spec)):
+        still_open = list(_closures_still_open(spec, line, closures, today))
+        if not still_open:
+            continue
+        first, advice = still_open[0]
+        other_fields = {closure.field for closure, _ in still_open} - {first.field}
+        if other_fields:
+            advice += f"; the same goes for {len(other_fields)} more"
+        yield first.field, first.value, advice
 
 
-def _holidays(spec: ScheduleSpec) -> Iterator[tuple[str, str, Days, tuple[int, int]]]:
-    """Yield the first and the last day of each holiday, to check that they are really closed.
+def _closures_still_open(
+    spec: ScheduleSpec, line: Line, closures: Iterator[_Closure], today: int | None
+) -> Iterator[tuple[_Closure, str]]:
+    """Yield a closure with advice for each of its days, from `today` on, that a window reaches into."""
+    for closure in closures:
+        days = closure.days
+        # The other dates of a range are like its second one, or end like its last one.
+        for day in sorted({days.first, min(days.first + 1, days.last), days.last}):
+            if today is not None and day < today:
+                continue
+            if advice := _advice_if_open(spec, line, day, *closure.seconds):
+                yield closure, advice
 
-    Each item has the field, its value, the day, and the closed range in seconds after midnight. A day that an
-    override gives its own windows is left out.
-    """
+
+def _holiday_closures(spec: ScheduleSpec) -> Iterator[_Closure]:
+    """Yield the first and the last day of each holiday, unless an override gives that day its own windows."""
     reopened = [
         days_of(text) for entry in spec.overrides if entry.windows is not None for text in entry.dates
     ]
     for index, text in enumerate(spec.holidays):
         days = days_of(text)
-        for first in dict.fromkeys((days.first, days.last)):
-            if not any(other.first <= first <= other.last for other in reopened):
-                yield f"holidays[{index}]", text, Days(first, first), _WHOLE_DAY
+        for day in dict.fromkeys((days.first, days.last)):
+            if not any(other.first <= day <= other.last for other in reopened):
+                yield _Closure(f"holidays[{index}]", text, Days(day, day), _WHOLE_DAY)
 
 
-def _overrides(spec: ScheduleSpec) -> Iterator[tuple[str, str, Days, tuple[int, int]]]:
-    """Yield each part of a day that an override closes, to check that it is really closed.
+def _override_closures(spec: ScheduleSpec) -> Iterator[_Closure]:
+    """Yield each part of a day that an override closes: all of it, before `open`, or after `close`."""
+    for index, override in enumerate(spec.overrides):
+        closed_parts: list[tuple[int, int]] = []
+        if override.windows == ():
+            closed_parts.append(_WHOLE_DAY)
+        if override.open is not None:
+            closed_parts.append((0, grammar.seconds(override.open)))
+        if override.close is not None:
+            closed_parts.append((grammar.seconds(override.close), DAY))
+        for position, text in enumerate(override.dates):
+            for seconds in closed_parts:
+                yield _Closure(f"overrides[{index}].dates[{position}]", text, days_of(text), seconds)
 
-    Each item has the field, its value, the days, and the closed range in seconds after midnight: the whole
-    day, the time before `open`, or the time after `close`.
-    """
-    for index, entry in enumerate(spec.overrides):
-        closed = [_WHOLE_DAY] if entry.windows == () else []
-        closed += [(0, grammar.seconds(entry.open))] if entry.open is not None else []
-        closed += [(grammar.seconds(entry.close), DAY)] if entry.close is not None else []
-        for position, text in enumerate(entry.dates):
-            for seconds in closed:
-                yield f"overrides[{index}].dates[{position}]", text, days_of(text), seconds
 
-
-def _advice(spec: ScheduleSpec, line: Line, day: int, start: int, end: int) -> str | None:
+def _advice_if_open(spec: ScheduleSpec, line: Line, day: int, start: int, end: int) -> str | None:
     """Return `lint`'s advice if a window of the day before or after reaches into a closed time; else None.
 
     The time from `start` to `end`, in seconds after midnight, is meant to be closed on `day`, in days since
@@ -76,14 +92,17 @@ def _advice(spec: ScheduleSpec, line: Line, day: int, start: int, end: int) -> s
     if start >= end:
         return None
     edge = line.after(start)
-    if line.state(start) and line.state(day * DAY - 1) and line.state(day * DAY):
-        until = f" until {format_clock(edge)}" if edge is not None and edge < (day + 1) * DAY else ""
+    midnight = day * DAY
+    is_open_at_start = line.state(start)
+    if is_open_at_start and line.state(midnight - 1) and line.state(midnight):
+        until = f" until {format_clock(edge)}" if edge is not None and edge < midnight + DAY else ""
         return (
             f"the window of the day before goes on past midnight, so {format_day(day)} is still open{until}; "
             f'to end it at midnight, give {format_day(day - 1)} an override with close: "24:00", {_OTHER_WAY}'
         )
+    changes_before_end = edge is not None and edge < end
     # On an exchange, the session of the next day is meant to begin on the evening of a holiday.
-    if isinstance(spec, TimeBasedSpec) and (line.state(start) or (edge is not None and edge < end)):
+    if isinstance(spec, TimeBasedSpec) and (is_open_at_start or changes_before_end):
         return (
             f"the window of the next day begins before midnight, so {format_day(day)} is open then; "
             f'to begin it at midnight, give {format_day(day + 1)} an override with open: "00:00", '

@@ -19,10 +19,10 @@ from fivespot.core.schedule.week import Week
 BEGINNING: Final = -(10**12)
 """A day number before every date."""
 
-_REACH = 1
+_REACH_DAYS = 1
 """Days that the segments of a date may reach beyond its midnights."""
 
-_LONGEST_BORDER = 32
+_MAX_BORDER_DAYS = 32
 """Days that one border has at most."""
 
 
@@ -49,7 +49,7 @@ class Border:
 
         `local` must be within the few days that this object covers. Each edge flips the `opening` state.
         """
-        return self.opening ^ (bisect_right(self.edges, local) & 1 == 1)
+        return self.opening ^ (bisect_right(self.edges, local) % 2 == 1)
 
     def after(self, local: int) -> int | None:
         """Return the first local second after `local` at which the schedule opens or closes.
@@ -75,7 +75,7 @@ class Dated:
     so the first piece has no beginning. A border is built when a search first reaches it, and then cached.
     """
 
-    __slots__ = ("_firsts", "_pieces", "_spans", "_starts")
+    __slots__ = ("_first_days", "_pieces", "_spans", "_starts")
 
     def __init__(self, spans: Sequence[Span]) -> None:
         """Divide time into pieces, so that a schedule with holidays or overrides can be searched quickly.
@@ -85,16 +85,16 @@ class Dated:
         border. That is None until a search needs it.
         """
         self._spans = tuple(spans)
-        self._firsts = tuple(span.first for span in spans)
+        self._first_days = tuple(span.first for span in spans)
         self._starts: list[int] = []
         self._pieces: list[Week | Border | None] = []
-        for span, after in zip(spans, [*self._firsts[1:], None], strict=True):
-            if after is not None and after - span.first <= _REACH * 2:
+        for span, next_first_day in zip(spans, [*self._first_days[1:], None], strict=True):
+            if next_first_day is not None and next_first_day - span.first <= _REACH_DAYS * 2:
                 continue
-            self._cut(span.first + 1)
-            self._add(span.first + 1, span.week)
-            if after is not None:
-                self._add(after - 1, None)
+            self._split_long_border(span.first + 1)
+            self._append_piece(span.first + 1, span.week)
+            if next_first_day is not None:
+                self._append_piece(next_first_day - 1, None)
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Dated) and self._spans == other._spans
@@ -155,24 +155,20 @@ class Dated:
                 return start
             local = start - 1
 
-    def _add(self, day: int, piece: Week | None) -> None:
-        """Append a piece of the timeline that starts on `day`, in days since 1970.
-
-        The piece is a weekly pattern, or None for days around a special date, which are computed at first
-        use.
-        """
+    def _append_piece(self, day: int, piece: Week | None) -> None:
+        """Append a piece that starts on `day`, in days since 1970. None is a border that is not built yet."""
         self._starts.append(day * DAY)
         self._pieces.append(piece)
 
-    def _cut(self, end: int) -> None:
+    def _split_long_border(self, end: int) -> None:
         """Split the last piece of the timeline, which ends at the day `end`, if it is a long border.
 
         A border (None) is a run of days around special dates. It is computed day by day at its first use, so
         a long one would be slow.
         """
         if self._pieces and self._pieces[-1] is None:
-            for day in range(self._starts[-1] // DAY + _LONGEST_BORDER, end, _LONGEST_BORDER):
-                self._add(day, None)
+            for day in range(self._starts[-1] // DAY + _MAX_BORDER_DAYS, end, _MAX_BORDER_DAYS):
+                self._append_piece(day, None)
 
     def _piece(self, index: int) -> Week | Border:
         """Return the piece of the timeline with this index: a weekly pattern, or a border.
@@ -182,20 +178,21 @@ class Dated:
         """
         piece = self._pieces[index]
         if piece is None:
-            piece = self._pieces[index] = self._border(
-                self._starts[index] // DAY, self._starts[index + 1] // DAY
-            )
+            first_day = self._starts[index] // DAY
+            end_day = self._starts[index + 1] // DAY
+            piece = self._build_border(first_day, end_day)
+            self._pieces[index] = piece
         return piece
 
-    def _border(self, first: int, end: int) -> Border:
+    def _build_border(self, first: int, end: int) -> Border:
         """Compute when the schedule opens and closes from the day `first` up to `end`, in days since 1970.
 
         This is for days around special dates, where no single weekly pattern applies. The neighbouring days
         are read too, because their windows may cross midnight.
         """
-        edges = edges_of(self._segments(first - _REACH, end + _REACH))
+        edges = edges_of(self._segments(first - _REACH_DAYS, end + _REACH_DAYS))
         inside = tuple(edge for edge in edges if first * DAY < edge < end * DAY)
-        return Border(inside, opening=bisect_right(edges, first * DAY) & 1 == 1)
+        return Border(inside, opening=bisect_right(edges, first * DAY) % 2 == 1)
 
     def _segments(self, first: int, end: int) -> Iterator[tuple[int, int]]:
         """Yield start and end, in local seconds, of each window of the days from `first` up to `end`.
@@ -203,6 +200,6 @@ class Dated:
         Days count from 1970. Each has the windows of the weekly pattern that applies on its date.
         """
         for day in range(first, end):
-            week = self._spans[bisect_right(self._firsts, day) - 1].week
+            week = self._spans[bisect_right(self._first_days, day) - 1].week
             for start, stop in week.days[weekday(day)]:
                 yield day * DAY + start, day * DAY + stop

@@ -37,6 +37,12 @@ def format_day(day: int) -> str:
     return date.fromordinal(day + _EPOCH).isoformat()
 
 
+def format_days(days: Days) -> str:
+    """Return days as a manifest writes them: one date, or `first/last`."""
+    first = format_day(days.first)
+    return first if days.first == days.last else f"{first}/{format_day(days.last)}"
+
+
 def day_of(text: str) -> int:
     """Return the day number of a date such as `2026-12-25`."""
     return date.fromisoformat(text).toordinal() - _EPOCH

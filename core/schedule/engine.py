@@ -57,8 +57,8 @@ class Schedule:
         self._offsets = offsets(self.timezone)
         # The last answer: (start, end, state, next transition or None), in seconds and as datetimes. Each
         # tuple is replaced as a whole, so threads may share a schedule.
-        self._run: tuple[int, int, bool, int | None] = (0, 0, False, None)
-        self._door: tuple[datetime, datetime, bool, datetime | None] = (_EPOCH, _EPOCH, False, None)
+        self._cached_range_s: tuple[int, int, bool, int | None] = (0, 0, False, None)
+        self._cached_range: tuple[datetime, datetime, bool, datetime | None] = (_EPOCH, _EPOCH, False, None)
 
     def __reduce__(self) -> tuple[object, ...]:
         """Pickle and copy only the arguments of the constructor, without the caches."""
@@ -68,34 +68,41 @@ class Schedule:
         """Return whether the schedule is active at `at`."""
         if at.__class__ is not datetime or at.tzinfo is None:
             check_aware(at)
-        start, end, state, _ = self._door
-        return state if start <= at < end else self._enter(at)[2]
+        start, end, state, _ = self._cached_range
+        if start <= at < end:
+            return state
+        _, _, state, _ = self._cache_range(at)
+        return state
 
     def next_transition(self, at: datetime) -> datetime | None:
         """Return the first whole second after `at` with another answer; None if none up to the year 9999."""
         if at.__class__ is not datetime or at.tzinfo is None:
             check_aware(at)
-        start, end, _, transition = self._door
-        return transition if start <= at < end else self._enter(at)[3]
+        start, end, _, transition = self._cached_range
+        if start <= at < end:
+            return transition
+        _, _, _, transition = self._cache_range(at)
+        return transition
 
     def prev_transition(self, at: datetime) -> datetime | None:
         """Return the last change of the answer at or before `at`; None if there is none since the year 1."""
-        return _instant(self.prev_transition_s(_seconds(at)))
+        return _optional_instant(self.prev_transition_s(_clamped_seconds(at)))
 
     def next_open(self, at: datetime) -> datetime | None:
         """Return the first second after `at` at which the schedule becomes active, or None."""
-        return self._next_into(at, wanted=True)
+        return self._next_transition_to(at, wanted=True)
 
     def next_close(self, at: datetime) -> datetime | None:
         """Return the first second after `at` at which the schedule stops being active, or None."""
-        return self._next_into(at, wanted=False)
+        return self._next_transition_to(at, wanted=False)
 
     def intervals(self, start: datetime, end: datetime) -> Iterator[Interval]:
         """Return the active intervals in order, clipped to `start` and `end`; none if `end` is not later."""
-        first = _seconds(start, "start")
-        last = _seconds(end, "end")
+        first = _clamped_seconds(start, "start")
+        last = _clamped_seconds(end, "end")
         # Round the end up to a whole second, so that its fraction is included.
-        last += (end - _EPOCH) > last * _SECOND
+        if end - _EPOCH > last * _SECOND:
+            last += 1
         return self._intervals(first, last, max(start, _FIRST), min(end, _LAST))
 
     def _intervals(self, first: int, last: int, start: datetime, end: datetime) -> Iterator[Interval]:
@@ -111,22 +118,28 @@ class Schedule:
             )
 
     def active_s(self, second: int) -> bool:
-        """Return whether the schedule is active at `second`, in Unix time. `_run` caches the last answer."""
+        """Return whether the schedule is active at `second`, in Unix time."""
         if second.__class__ is not int:
             require("second", second, Real, _SECONDS)
-        start, end, state, _ = self._run
-        return state if start <= second < end else self._state_at(second)[2]
+        start, end, state, _ = self._cached_range_s
+        if start <= second < end:
+            return state
+        _, _, state, _ = self._cache_range_s(second)
+        return state
 
     def next_transition_s(self, second: int) -> int | None:
         """Return the first Unix second after `second` at which the schedule opens or closes, or None."""
         if second.__class__ is not int:
             require("second", second, Real, _SECONDS)
-        start, end, _, transition = self._run
-        return transition if start <= second < end else self._state_at(second)[3]
+        start, end, _, transition = self._cached_range_s
+        if start <= second < end:
+            return transition
+        _, _, _, transition = self._cache_range_s(second)
+        return transition
 
     def prev_transition_s(self, second: int) -> int | None:
         """Return the last Unix second up to `second` at which the schedule opened or closed, or None."""
-        return self._since(second, state=self.active_s(second))
+        return self._last_change(second, state=self.active_s(second))
 
     def intervals_s(self, start: int, end: int) -> Iterator[tuple[int, int]]:
         """Yield the active intervals in `[start, end)` in order, clipped to it. Times are Unix seconds."""
@@ -134,105 +147,97 @@ class Schedule:
         require("end", end, Real, _SECONDS)
         state = self.active_s(start)
         while start < end:
-            transition = self._until(start, state=state)
+            transition = self._next_change(start, state=state)
             stop = end if transition is None else min(transition, end)
             if state:
                 yield start, stop
             start = stop
             state = not state
 
-    def _next_into(self, at: datetime, *, wanted: bool) -> datetime | None:
+    def _next_transition_to(self, at: datetime, *, wanted: bool) -> datetime | None:
         """Return the first transition after `at` at which the answer becomes `wanted`; None without one."""
-        second = _seconds(at)
+        second = _clamped_seconds(at)
         transition = self.next_transition_s(second)
         if transition is not None and self.active_s(second) == wanted:
             transition = self.next_transition_s(transition)
-        return _instant(transition)
+        return _optional_instant(transition)
 
-    def _enter(self, at: datetime) -> tuple[datetime, datetime, bool, datetime | None]:
-        """Return `(start, end, active, next transition)` for a range around `at` with a constant answer.
+    def _cache_range(self, at: datetime) -> tuple[datetime, datetime, bool, datetime | None]:
+        """Cache and return `(start, end, active, next transition)` of a range around `at` with one answer.
 
-        The result is cached in `_door`, so that further questions about this range only compare datetimes.
+        Further questions about this range then only compare datetimes.
         """
-        second = _seconds(at)
-        run = self._run
-        start, _, state, transition = run if run[0] <= second < run[1] else self._state_at(second)
-        end = _instant(transition)
-        self._door = (
-            _FIRST if start < FIRST_SECOND else from_seconds(start),
-            _LAST if end is None else end,
-            state,
-            end,
-        )
-        return self._door
+        second = _clamped_seconds(at)
+        start_s, end_s, state, transition_s = self._cached_range_s
+        if not start_s <= second < end_s:
+            start_s, _, state, transition_s = self._cache_range_s(second)
+        transition = _optional_instant(transition_s)
+        start = _FIRST if start_s < FIRST_SECOND else from_seconds(start_s)
+        end = _LAST if transition is None else transition
+        self._cached_range = (start, end, state, transition)
+        return self._cached_range
 
-    def _state_at(self, second: int) -> tuple[int, int, bool, int | None]:
-        """Return `(start, end, active, next transition)` for a range around `second` with a constant answer.
-
-        Times are Unix seconds. The result is cached in `_run` for further questions about this range. An
-        `edge` is a local time at which the schedule opens or closes, and a `cut` is where the UTC offset may
-        change.
-        """
-        cut, _, offset = self._offsets.at(second)
+    def _cache_range_s(self, second: int) -> tuple[int, int, bool, int | None]:
+        """Cache and return `(start, end, active, next transition)` around `second`, in Unix seconds."""
+        offset_start, _, offset = self._offsets.at(second)
         state = self._line.state(second + offset)
-        # The cached range begins at the last edge or cut. Only prev_transition searches further back.
-        edge = self._line.before(second + offset)
-        start = cut if edge is None else max(cut, edge - offset)
-        transition = self._until(second, state=state)
-        self._run = (start, _FOR_EVER if transition is None else transition, state, transition)
-        return self._run
+        # The cached range begins within this UTC offset. Only prev_transition searches further back.
+        last_edge = self._line.before(second + offset)
+        start = offset_start if last_edge is None else max(offset_start, last_edge - offset)
+        transition = self._next_change(second, state=state)
+        self._cached_range_s = (start, _FOR_EVER if transition is None else transition, state, transition)
+        return self._cached_range_s
 
-    def _until(self, second: int, *, state: bool) -> int | None:
+    def _next_change(self, second: int, *, state: bool) -> int | None:
         """Return the first Unix second after `second` whose answer is not `state`, the answer at `second`.
 
-        Return None if it never changes. The `line` knows only local times, and an `edge` is one at which the
-        schedule opens or closes. So the search goes through the ranges of constant UTC offset, and reads the
-        local clock again at the end of each, the `cut`. That handles daylight saving time.
+        Return None if it never changes. The line knows only local times. So the search goes through the
+        ranges of constant UTC offset, and reads the local clock again at the end of each. That handles
+        daylight saving time.
         """
         line = self._line
         while second <= LAST_SECOND:
-            _, cut, offset = self._offsets.at(second)
+            _, offset_end, offset = self._offsets.at(second)
             local = second + offset
             if line.state(local) != state:
                 return second
-            edge = line.after(local)
-            if edge is not None and edge - offset < cut:
-                return edge - offset if edge - offset <= LAST_SECOND else None
-            # Continue behind the cut. The clock there may differ by up to SLACK. If no edge is that near,
-            # skip all cuts before the next edge. Without a next edge, the answer never changes again.
-            past = line.before(local)
-            if past is not None and past > local - SLACK:
-                second = cut
-            elif edge is None:
+            next_edge = line.after(local)
+            if next_edge is not None and next_edge - offset < offset_end:
+                return next_edge - offset if next_edge - offset <= LAST_SECOND else None
+            # Continue in the next range. The clock there may differ by up to SLACK. If no edge is that near,
+            # skip all ranges before the next edge. Without a next edge, the answer never changes again.
+            last_edge = line.before(local)
+            if last_edge is not None and last_edge > local - SLACK:
+                second = offset_end
+            elif next_edge is None:
                 return None
             else:
-                second = max(cut, edge - SLACK)
+                second = max(offset_end, next_edge - SLACK)
         return None
 
-    def _since(self, second: int, *, state: bool) -> int | None:
+    def _last_change(self, second: int, *, state: bool) -> int | None:
         """Return the Unix second since which the answer has been `state`, the answer at `second`.
 
-        Return None if it has never changed. The `line` knows only local times, and an `edge` is one at which
-        the schedule opens or closes. So the search goes back through the ranges of constant UTC offset, each
-        of which starts at a `cut`. It skips ranges that are more than `SLACK`, the largest clock change, from
-        any edge.
+        Return None if it has never changed. The line knows only local times. So the search goes back through
+        the ranges of constant UTC offset. It skips ranges that are more than `SLACK`, the largest clock
+        change, from any edge.
         """
         line = self._line
         while second > FIRST_SECOND:
-            cut, _, offset = self._offsets.at(second)
+            offset_start, _, offset = self._offsets.at(second)
             local = second + offset
             if line.state(local) != state:
                 return second + 1
-            edge = line.before(local)
-            if edge is not None and edge - offset > cut:
-                return edge - offset if edge - offset > FIRST_SECOND else None
-            coming = line.after(local)
-            if coming is not None and coming < local + SLACK:
-                second = cut - 1
-            elif edge is None:
+            last_edge = line.before(local)
+            if last_edge is not None and last_edge - offset > offset_start:
+                return last_edge - offset if last_edge - offset > FIRST_SECOND else None
+            next_edge = line.after(local)
+            if next_edge is not None and next_edge < local + SLACK:
+                second = offset_start - 1
+            elif last_edge is None:
                 return None
             else:
-                second = min(cut - 1, edge + SLACK)
+                second = min(offset_start - 1, last_edge + SLACK)
         return None
 
 
@@ -258,7 +263,7 @@ def compile_schedule(kind: str, spec: object) -> Schedule:
     return Schedule(checked.timezone, line_for(checked))
 
 
-def _seconds(at: datetime, name: str = "at") -> int:
+def _clamped_seconds(at: datetime, name: str = "at") -> int:
     """Return `at` in whole Unix seconds. Raise TypeError about the argument `name` if it has no time zone."""
     # Unlike instant.seconds, do not convert to UTC first: within a day of the ends of the range, other zones
     # have datetimes that UTC cannot express. They count as the nearest one that it can.
@@ -266,5 +271,5 @@ def _seconds(at: datetime, name: str = "at") -> int:
     return min(max((at - _EPOCH) // _SECOND, FIRST_SECOND), LAST_SECOND)
 
 
-def _instant(second: int | None) -> datetime | None:
+def _optional_instant(second: int | None) -> datetime | None:
     return None if second is None else from_seconds(second)

@@ -1,8 +1,8 @@
 """Find short gaps between windows, as after `end: "23:59"`. Each removes and recreates the machines."""
 
 from collections.abc import Iterator
-from itertools import chain, islice
-from typing import Final
+from itertools import islice
+from typing import Final, NamedTuple
 
 import attrs
 
@@ -15,9 +15,18 @@ from fivespot.core.text import counted
 
 SHORT_GAP: Final = 300
 """Seconds up to which a gap is probably a mistake: a host takes longer to leave and join again."""
-_EDGES: Final = 10_000
-_GAPS: Final = 100
+_MAX_EDGES: Final = 10_000
+_MAX_GAPS: Final = 100
 """The search on the dates of overrides ends after this many edges or gaps."""
+
+
+class _LocalWindow(NamedTuple):
+    """A window on one date, in local times, with the fields that set its start and its end."""
+
+    start_field: str
+    end_field: str
+    start: int
+    end: int
 
 
 def short_gaps(spec: ScheduleSpec, line: Line) -> list[tuple[str, str, str]]:
@@ -27,12 +36,15 @@ def short_gaps(spec: ScheduleSpec, line: Line) -> list[tuple[str, str, str]]:
     and the dates of overrides. `line` has the active local times of `spec`.
     """
     usual = attrs.evolve(spec, holidays=(), overrides=(), valid_from=None, valid_through=None)
-    found = [_advice(usual, *gap) for gap in islice(_gaps(line_for(usual), 0, WEEK), _GAPS)]
+    remarks = [_gap_advice(usual, *gap) for gap in islice(_gaps(line_for(usual), 0, WEEK), _MAX_GAPS)]
     if dates := [days_of(text) for override in spec.overrides for text in override.dates]:
-        first = min(dates).first - 1
-        last = max(days.last for days in dates) + 2
-        found += [_advice(spec, *gap) for gap in islice(_gaps(line, first * DAY, last * DAY), _GAPS)]
-    return sorted({advice[0]: advice for advice in found}.values())
+        first_day = min(dates).first - 1
+        end_day = max(days.last for days in dates) + 2
+        remarks += [
+            _gap_advice(spec, *gap) for gap in islice(_gaps(line, first_day * DAY, end_day * DAY), _MAX_GAPS)
+        ]
+    last_by_field = {field: (field, value, advice) for field, value, advice in remarks}
+    return sorted(last_by_field.values())
 
 
 def gap_effect(seconds: float) -> str:
@@ -47,10 +59,10 @@ def _gaps(line: Line, local: int, end: int) -> Iterator[tuple[int, int]]:
     """Yield the local start and end of each short gap that begins after `local`, up to `end`.
 
     A short gap is an inactive time of at most `SHORT_GAP` seconds in the schedule `line`. Times are seconds
-    of the local clock. The search ends after `_EDGES` changes of state.
+    of the local clock. The search ends after `_MAX_EDGES` changes of state.
     """
     edge = line.after(local)
-    for _ in range(_EDGES):
+    for _ in range(_MAX_EDGES):
         if edge is None or edge > end:
             return
         following = line.after(edge)
@@ -59,36 +71,38 @@ def _gaps(line: Line, local: int, end: int) -> Iterator[tuple[int, int]]:
         edge = following
 
 
-def _advice(spec: ScheduleSpec, closes: int, opens: int) -> tuple[str, str, str]:
+def _gap_advice(spec: ScheduleSpec, closes: int, opens: int) -> tuple[str, str, str]:
     """Return field, value and advice for the gap between the local times `closes` and `opens`.
 
     The field is the one that ends a window at `closes`, or else the one that starts the next window.
     """
     effect = f"from {format_clock(closes)} the schedule is {gap_effect(opens - closes)}"
     day = closes // DAY
-    parts = list(chain.from_iterable(_parts(spec, near) for near in (day, day - 1, day + 1)))
-    # An end that passes the start of its own window would shorten the window by a day.
-    until = min(opens, (day + 1) * DAY)
-    for _, field, start, end in parts:
-        if end == closes and closes % DAY and (until - start <= DAY or field.endswith("close")):
-            better = format_clock(until) if until % DAY else "24:00"
-            more = "" if until == opens else ', and start the next window at "00:00"'
-            return field, format_clock(closes), f'{effect}; an end is not included, so write "{better}"{more}'
-    for field, _, start, _ in parts:
-        if start == opens:
-            return field, format_clock(opens), f'{effect}; write "{format_clock(closes)}"'
+    windows = [*_windows_on(spec, day), *_windows_on(spec, day - 1), *_windows_on(spec, day + 1)]
+    closes_at_midnight = closes % DAY == 0
+    new_end = min(opens, (day + 1) * DAY)
+    for window in windows:
+        # An end that passes the start of its own window would shorten the window by a day.
+        can_end_later = new_end - window.start <= DAY or window.end_field.endswith("close")
+        if window.end == closes and not closes_at_midnight and can_end_later:
+            new_clock = format_clock(new_end) if new_end % DAY else "24:00"
+            advice = f'{effect}; an end is not included, so write "{new_clock}"'
+            if new_end != opens:
+                advice += ', and start the next window at "00:00"'
+            return window.end_field, format_clock(closes), advice
+    for window in windows:
+        if window.start == opens:
+            return window.start_field, format_clock(opens), f'{effect}; write "{format_clock(closes)}"'
     return "", format_clock(closes), f"{effect}; let the two windows touch"
 
 
-def _parts(spec: ScheduleSpec, day: int) -> Iterator[tuple[str, str, int, int]]:
-    """Yield `(start field, end field, start, end)` for each window of a date, and for its override's limits.
+def _windows_on(spec: ScheduleSpec, day: int) -> Iterator[_LocalWindow]:
+    """Yield the `open` and `close` of a date's override as one window, and then the date's windows.
 
-    Start and end are local times.
-
-    `lint` uses this to name the field that causes a short gap. `day` counts from 1970. The windows of an
-    override replace the usual ones.
+    `day` counts from 1970. The windows of an override replace the usual ones.
     """
-    windows = {
+    midnight = day * DAY
+    segments = {
         f"windows[{index}]": segment_of(window)
         for index, window in enumerate(spec.windows or ())
         if weekday(day) in grammar.days(window.days)
@@ -98,9 +112,12 @@ def _parts(spec: ScheduleSpec, day: int) -> Iterator[tuple[str, str, int, int]]:
             path = f"overrides[{index}]"
             opens = grammar.seconds(override.open) if override.open else -WEEK
             closes = grammar.seconds(override.close) if override.close else WEEK
-            yield f"{path}.open", f"{path}.close", day * DAY + opens, day * DAY + closes
+            yield _LocalWindow(f"{path}.open", f"{path}.close", midnight + opens, midnight + closes)
             if override.windows is not None:
-                windows = {f"{path}.windows[{at}]": segment_of(it) for at, it in enumerate(override.windows)}
+                segments = {
+                    f"{path}.windows[{position}]": segment_of(window)
+                    for position, window in enumerate(override.windows)
+                }
             break
-    for path, (start, end) in windows.items():
-        yield f"{path}.start", f"{path}.end", day * DAY + start, day * DAY + end
+    for path, (start, end) in segments.items():
+        yield _LocalWindow(f"{path}.start", f"{path}.end", midnight + start, midnight + end)

@@ -12,12 +12,12 @@ _HOURS: Final = 24
 
 def days(entries: Iterable[str]) -> frozenset[int]:
     """Return the weekdays (0 is Monday) of entries such as `mon-fri`. Ranges include both ends and wrap."""
-    return _named(entries, DAY_NAMES.index, len(DAY_NAMES))
+    return _expand_ranges(entries, DAY_NAMES.index, len(DAY_NAMES))
 
 
 def hours(entries: Iterable[str]) -> frozenset[int]:
     """Return the hours of entries such as `9-17`. Ranges include both ends and wrap."""
-    return _named(entries, int, _HOURS)
+    return _expand_ranges(entries, int, _HOURS)
 
 
 def ranges(entry: str, read: Callable[[str], int] = int) -> list[tuple[int, int]]:
@@ -26,11 +26,11 @@ def ranges(entry: str, read: Callable[[str], int] = int) -> list[tuple[int, int]
     An entry is a text of `hoursOfDay` or `daysOfWeek`, such as `9-12,14`. `read` turns a word into its
     number.
     """
-    found = []
+    pairs = []
     for part in entry.split(","):
-        words = [read(word.strip(BLANKS)) for word in part.split("-")]
-        found.append((words[0], words[-1]))
-    return found
+        numbers = [read(word.strip(BLANKS)) for word in part.split("-")]
+        pairs.append((numbers[0], numbers[-1]))
+    return pairs
 
 
 def seconds(clock: str) -> int:
@@ -38,14 +38,14 @@ def seconds(clock: str) -> int:
     return int(clock[:2]) * 3600 + int(clock[3:]) * 60
 
 
-def _named(entries: Iterable[str], read: Callable[[str], int], count: int) -> frozenset[int]:
+def _expand_ranges(entries: Iterable[str], read: Callable[[str], int], count: int) -> frozenset[int]:
     """Return the weekdays or hours that entries such as `fri-mon` or `22-6` name, as numbers.
 
     `read` turns a word into its number. A range wraps around at `count`, which is 7 or 24.
     """
-    return frozenset(
-        (first + step) % count
-        for entry in entries
-        for first, last in ranges(entry, read)
-        for step in range((last - first) % count + 1)
-    )
+    numbers = set[int]()
+    for entry in entries:
+        for first, last in ranges(entry, read):
+            length = (last - first) % count + 1
+            numbers.update((first + step) % count for step in range(length))
+    return frozenset(numbers)

@@ -64,32 +64,26 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
     today = seconds(at) // DAY if at is not None else None
     from_today = Days(BEGINNING if today is None else today, -BEGINNING)
     return [
-        *_timezone(checked),
-        *_hours(checked, written),
-        *_windows(written),
+        *_lint_timezone(checked),
+        *_lint_hour_ranges(checked, written),
+        *_lint_24_hour_windows(written),
         *(Advice(*gap) for gap in short_gaps(checked, line)),
-        *_beside_windows(checked, written),
-        *_early_closes(written),
-        *_overrides(checked, written),
-        *(Advice(*found, usual=True) for found in dates_still_open(checked, line, today)),
-        *(Advice(*found, usual=True) for found in reopened_holidays(checked, from_today)),
-        *_never(checked, line, at),
-        *_folds(checked, line, at),
+        *_lint_ignored_fields(checked, written),
+        *_lint_early_closes(written),
+        *_lint_overrides(checked, written),
+        *(Advice(*remark, usual=True) for remark in dates_still_open(checked, line, today)),
+        *(Advice(*remark, usual=True) for remark in reopened_holidays(checked, from_today)),
+        *_lint_never_active(checked, line, at),
+        *_lint_repeated_transitions(checked, line, at),
     ]
 
 
-def _timezone(spec: ScheduleSpec) -> Iterator[Advice]:
+def _lint_timezone(spec: ScheduleSpec) -> Iterator[Advice]:
     """Yield advice about a zone name that is misleading or deprecated."""
     name = spec.timezone
     preferred = zones.canonical(name)
     if fixed := re.fullmatch("Etc/GMT([+-][1-9][0-9]?)", name):
-        hours = -int(fixed[1])
-        text = (
-            f"the sign is reversed: this is UTC{hours:+}, "
-            f"{counted(abs(hours), 'hour')} {'east' if hours > 0 else 'west'} of UTC"
-        )
-        places = [f"{place} for UTC{it:+}" for it in (-hours, hours) if (place := zones.PLACES.get(it))]
-        yield Advice("timezone", name, f"{text}; write your place, such as {' or '.join(places)}")
+        yield Advice("timezone", name, _reversed_sign_advice(hours_east=-int(fixed[1])))
     elif "/" not in name and name != zones.DEFAULT:
         instead = (
             f"IANA's name for its clock is {preferred}"
@@ -101,7 +95,21 @@ def _timezone(spec: ScheduleSpec) -> Iterator[Advice]:
         yield Advice("timezone", name, f"an old name; IANA's name for the same clock is {preferred}")
 
 
-def _hours(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
+def _reversed_sign_advice(hours_east: int) -> str:
+    """Return the advice for a zone such as `Etc/GMT+8`, with an example of a place for either sign."""
+    direction = "east" if hours_east > 0 else "west"
+    places = [
+        f"{zones.PLACES[offset]} for UTC{offset:+}"
+        for offset in (-hours_east, hours_east)
+        if offset in zones.PLACES
+    ]
+    return (
+        f"the sign is reversed: this is UTC{hours_east:+}, {counted(abs(hours_east), 'hour')} "
+        f"{direction} of UTC; write your place, such as {' or '.join(places)}"
+    )
+
+
+def _lint_hour_ranges(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
     """Yield advice about ranges in `hoursOfDay` that include their last hour, or wrap past midnight.
 
     `checked` is the decoded spec. `spec` is the manifest's mapping, whose text the advice quotes.
@@ -131,7 +139,7 @@ def _hours(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
                     )
 
 
-def _windows(spec: Mapping[str, Any]) -> Iterator[Advice]:
+def _lint_24_hour_windows(spec: Mapping[str, Any]) -> Iterator[Advice]:
     """Yield advice about windows whose end equals their start."""
     listed = [("windows", spec.get("windows", ()))]
     for index, override in enumerate(spec.get("overrides", ())):
@@ -143,7 +151,7 @@ def _windows(spec: Mapping[str, Any]) -> Iterator[Advice]:
                 yield Advice(f"{path}[{index}].end", window["end"], text, usual=True)
 
 
-def _beside_windows(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
+def _lint_ignored_fields(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
     """Yield advice about fields that are ignored because `windows` is set."""
     if checked.windows is None:
         return
@@ -160,21 +168,21 @@ def _beside_windows(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[
         yield Advice("earlyCloses", spec["earlyCloses"], text)
 
 
-def _early_closes(spec: Mapping[str, Any]) -> Iterator[Advice]:
+def _lint_early_closes(spec: Mapping[str, Any]) -> Iterator[Advice]:
     """Yield advice about dates that occur twice in `earlyCloses`."""
-    first: dict[str, int] = {}
+    first_index_by_day: dict[str, int] = {}
     for index, close in enumerate(spec.get("earlyCloses", ())):
         day = close["date"]
-        if day in first:
+        if day in first_index_by_day:
             text = (
-                f"earlyCloses[{first[day]}] has the same date, and only the first one counts; "
+                f"earlyCloses[{first_index_by_day[day]}] has the same date, and only the first one counts; "
                 "remove one of the two"
             )
             yield Advice(f"earlyCloses[{index}].date", day, text)
-        first.setdefault(day, index)
+        first_index_by_day.setdefault(day, index)
 
 
-def _overrides(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
+def _lint_overrides(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advice]:
     """Yield advice about overrides that change nothing, close their dates, or fail to reopen a holiday."""
     holidays = [days_of(holiday) for holiday in checked.holidays]
     for index, override in enumerate(checked.overrides):
@@ -199,14 +207,14 @@ def _overrides(checked: ScheduleSpec, spec: Mapping[str, Any]) -> Iterator[Advic
                     yield Advice(f"{field}.dates[{position}]", entry["dates"][position], text)
 
 
-def _never(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[Advice]:
+def _lint_never_active(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[Advice]:
     """Yield advice if the schedule is never active, or never again after `at`."""
     if isinstance(checked, TimeBasedSpec) and not checked.enabled:
         yield Advice("enabled", checked.enabled, "never active, because this is false")
         return
     schedule = Schedule(checked.timezone, line)
     if not schedule.active_s(FIRST_SECOND) and schedule.next_transition_s(FIRST_SECOND) is None:
-        yield Advice(_base_field(checked), None, "never active: no local time is inside")
+        yield Advice(_usual_hours_field(checked), None, "never active: no local time is inside")
     elif at is not None and not schedule.active(at) and schedule.next_transition(at) is None:
         ended = schedule.prev_transition(at)
         since = "" if ended is None else f"; the last time ended at {format_instant(ended)}"
@@ -215,30 +223,32 @@ def _never(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[A
         )
 
 
-def _folds(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[Advice]:
+def _lint_repeated_transitions(checked: ScheduleSpec, line: Line, at: datetime | None) -> Iterator[Advice]:
     """Yield advice about transitions in the next two years that occur twice, because the clock goes back."""
     if at is None:
         return
-    stretches = offsets(checked.timezone)
+    zone_offsets = offsets(checked.timezone)
     second = seconds(at)
     end = second + _TWO_YEARS
-    _, cut, before = stretches.at(second)
-    while cut < end:
-        _, following, after = stretches.at(cut)
-        edge = line.after(cut + after)
-        if edge is not None and edge < cut + before:
+    _, changes_at, old_offset = zone_offsets.at(second)
+    while changes_at < end:
+        _, next_change, new_offset = zone_offsets.at(changes_at)
+        repeats_from = changes_at + new_offset
+        repeats_until = changes_at + old_offset
+        edge = line.after(repeats_from)
+        if edge is not None and edge < repeats_until:
             text = (
-                f"at {format_instant(from_seconds(cut))} the clock in {checked.timezone} goes back, so the "
-                f"times from {format_clock(cut + after)} to {format_clock(cut + before)} occur twice: the "
-                f"schedule changes at {format_clock(edge)}, changes back, "
+                f"at {format_instant(from_seconds(changes_at))} the clock in {checked.timezone} goes back, "
+                f"so the times from {format_clock(repeats_from)} to {format_clock(repeats_until)} "
+                f"occur twice: the schedule changes at {format_clock(edge)}, changes back, "
                 f"and changes again at the second {format_clock(edge)}"
             )
-            yield Advice(_base_field(checked), format_day(edge // DAY), text)
-        cut = following
-        before = after
+            yield Advice(_usual_hours_field(checked), format_day(edge // DAY), text)
+        changes_at = next_change
+        old_offset = new_offset
 
 
-def _base_field(checked: ScheduleSpec) -> str:
+def _usual_hours_field(checked: ScheduleSpec) -> str:
     """Return the name of the field that has the schedule's usual hours, for advice about all of them."""
     if checked.windows is not None:
         return "windows"

@@ -43,41 +43,41 @@ class Offsets:
         number = second // _BLOCK
         block = self._blocks.get(number)
         if block is None:
-            block = self._blocks[number] = self._read(number * _BLOCK)
+            block = self._blocks[number] = self._read_block(number * _BLOCK)
         starts, offsets = block
         index = bisect_right(starts, second) - 1
         return starts[index], starts[index + 1], offsets[index]
 
-    def _read(self, start: int) -> tuple[list[int], list[int]]:
+    def _read_block(self, start: int) -> tuple[list[int], list[int]]:
         """Find the zone's clock changes in the block of about a year that begins at the Unix second `start`.
 
         `zoneinfo` does not list them, so this samples the offset every few days, and bisects each difference.
         Return the start times and the offsets of the ranges of constant offset. The list of start times has
         one more entry: the end of the block.
         """
-        offset = self._offset(start)
+        offset = self._offset_at(start)
         starts = [start]
         offsets = [offset]
         for sample in range(start, start + _BLOCK, _STEP):
-            after = self._offset(sample + _STEP)
-            if after != offset:
-                starts.append(self._first_with(after, sample, sample + _STEP))
-                offsets.append(after)
-                offset = after
+            next_offset = self._offset_at(sample + _STEP)
+            if next_offset != offset:
+                starts.append(self._bisect_change(next_offset, sample, sample + _STEP))
+                offsets.append(next_offset)
+                offset = next_offset
         starts.append(start + _BLOCK)
         return starts, offsets
 
-    def _first_with(self, offset: int, before: int, after: int) -> int:
+    def _bisect_change(self, offset: int, before: int, after: int) -> int:
         """Return the second after `before`, and not after `after`, at which the offset becomes `offset`."""
         while after - before > 1:
             middle = (before + after) // 2
-            if self._offset(middle) == offset:
+            if self._offset_at(middle) == offset:
                 after = middle
             else:
                 before = middle
         return after
 
-    def _offset(self, second: int) -> int:
+    def _offset_at(self, second: int) -> int:
         """Return the zone's UTC offset at a Unix second, in seconds east of Greenwich."""
         readable = min(max(second, _FIRST_READABLE), _LAST_READABLE)
         local = datetime.fromtimestamp(readable, self._zone)

@@ -34,58 +34,61 @@ def line_for(spec: ScheduleSpec) -> Line:
         BEGINNING if spec.valid_from is None else day_of(spec.valid_from),
         _ENDLESS if spec.valid_through is None else day_of(spec.valid_through),
     )
-    usual = _usual_days(spec)
+    usual = _usual_segments(spec)
     holidays = _disjoint(map(days_of, spec.holidays))
-    placed = sorted(
+    override_ranges = sorted(
         (days_of(text), index) for index, override in enumerate(spec.overrides) for text in override.dates
     )
-    override_days = [days for days, _ in placed]
-    closes = _early_closes(spec)
+    override_days = [days for days, _ in override_ranges]
+    override_indexes = [index for _, index in override_ranges]
+    early_closes = _early_closes(spec)
 
     # Specs repeat the same half day on dozens of dates, so build one week for each rule, not for each date.
     @functools.cache
-    def week(overridden: int | None, closed: int | None) -> Week:
+    def week_for_rule(override_index: int | None, early_close: int | None) -> Week:
         """Return the weekly pattern under the override with this index, and an early close in seconds."""
-        override = None if overridden is None else spec.overrides[overridden]
+        override = None if override_index is None else spec.overrides[override_index]
         if override is not None and override.windows is not None:
-            return _week((tuple(map(segment_of, override.windows)),) * 7, override, None)
-        return _week(usual, override, closed)
+            segments = tuple(map(segment_of, override.windows))
+            return _clipped_week((segments,) * 7, override, early_close=None)
+        return _clipped_week(usual, override, early_close)
 
     def week_on(day: int) -> Week:
         """Return the weekly pattern that applies on `day`, in days since 1970; NEVER on a closed date."""
         if not valid.first <= day <= valid.last:
             return NEVER
-        position = _containing(override_days, day)
-        overridden = None if position is None else placed[position][1]
-        replaced = overridden is not None and spec.overrides[overridden].windows is not None
-        if not replaced and _containing(holidays, day) is not None:
+        position = _index_containing(override_days, day)
+        override_index = None if position is None else override_indexes[position]
+        has_own_windows = override_index is not None and spec.overrides[override_index].windows is not None
+        if not has_own_windows and _index_containing(holidays, day) is not None:
             return NEVER
-        return week(overridden, closes.get(day))
+        return week_for_rule(override_index, early_closes.get(day))
 
-    changes = _changes([valid, *holidays, *override_days, *(Days(day, day) for day in closes)])
+    changes = _days_of_change([valid, *holidays, *override_days, *(Days(day, day) for day in early_closes)])
     spans = _spans(changes, week_on)
     return spans[0].week if len(spans) == 1 else Dated(spans)
 
 
-def _usual_days(spec: ScheduleSpec) -> SevenDays:
+def _usual_segments(spec: ScheduleSpec) -> SevenDays:
     """Return the windows of each weekday, Monday first, on dates without a holiday or an override.
 
     Each window is `(start, end)` in seconds after midnight.
     """
-    placed: list[tuple[frozenset[int], Segments]]
+    weekly_hours: list[tuple[frozenset[int], Segments]]
     if spec.windows is not None:
-        placed = [(grammar.days(window.days), (segment_of(window),)) for window in spec.windows]
+        weekly_hours = [(grammar.days(window.days), (segment_of(window),)) for window in spec.windows]
     elif isinstance(spec, TimeBasedSpec):
-        placed = [(grammar.days(spec.days_of_week or ()), _hours(spec.hours_of_day or ()))]
+        weekly_hours = [(grammar.days(spec.days_of_week or ()), _hour_segments(spec.hours_of_day or ()))]
     else:
-        placed = [
-            (grammar.days(session.days_of_week), _hours(session.hours_of_day))
+        weekly_hours = [
+            (grammar.days(session.days_of_week), _hour_segments(session.hours_of_day))
             for session in spec.sessions or ()
         ]
-    return tuple(
-        tuple(segment for days, segments in placed if weekday in days for segment in segments)
-        for weekday in range(7)
-    )
+    by_weekday: list[list[tuple[int, int]]] = [[] for _ in range(7)]
+    for weekdays, segments in weekly_hours:
+        for weekday in weekdays:
+            by_weekday[weekday] += segments
+    return tuple(map(tuple, by_weekday))
 
 
 def segment_of(window: OverrideWindow) -> tuple[int, int]:
@@ -95,10 +98,9 @@ def segment_of(window: OverrideWindow) -> tuple[int, int]:
     return start, end if end > start else end + DAY
 
 
-def _hours(entries: Iterable[str]) -> Segments:
+def _hour_segments(entries: Iterable[str]) -> Segments:
     """Return the segments, in seconds after midnight, of `hoursOfDay` entries such as `9-17`."""
-    edges = edges_of((hour * _HOUR, (hour + 1) * _HOUR) for hour in grammar.hours(entries))
-    return tuple(zip(edges[::2], edges[1::2], strict=True))
+    return _merged((hour * _HOUR, (hour + 1) * _HOUR) for hour in grammar.hours(entries))
 
 
 def _early_closes(spec: ScheduleSpec) -> dict[int, int]:
@@ -108,37 +110,39 @@ def _early_closes(spec: ScheduleSpec) -> dict[int, int]:
     return {day_of(close.date): (close.close_hour + 1) * _HOUR for close in reversed(spec.early_closes)}
 
 
-def _week(days: SevenDays, override: DateOverride | None, closed: int | None) -> Week:
+def _clipped_week(days: SevenDays, override: DateOverride | None, early_close: int | None) -> Week:
     """Return the weekly pattern of the windows in `days`, clipped for a special date.
 
-    The limits are the override's `open` and `close`, and `closed`, an early close in seconds after midnight.
+    The limits are the override's `open` and `close`, and `early_close`, in seconds after midnight.
     """
     opens = -DAY if override is None or override.open is None else grammar.seconds(override.open)
     closes = 2 * DAY if override is None or override.close is None else grammar.seconds(override.close)
-    if closed is not None:
-        closes = min(closes, closed)
+    if early_close is not None:
+        closes = min(closes, early_close)
     return week_of(tuple(_clipped(segments, opens, closes) for segments in days))
 
 
 def _clipped(segments: Segments, opens: int, closes: int) -> Segments:
     """Return a day's windows cut to the time from `opens` to `closes`, and merged. All are in seconds."""
-    edges = edges_of(
-        (max(start, opens), min(end, closes))
-        for start, end in segments
-        if max(start, opens) < min(end, closes)
-    )
+    clipped = [(max(start, opens), min(end, closes)) for start, end in segments]
+    return _merged((start, end) for start, end in clipped if start < end)
+
+
+def _merged(ranges: Iterable[tuple[int, int]]) -> Segments:
+    """Return half-open ranges in ascending order. Those that overlap or touch are joined."""
+    edges = edges_of(ranges)
     return tuple(zip(edges[::2], edges[1::2], strict=True))
 
 
-def _changes(special: Iterable[Days]) -> list[int]:
+def _days_of_change(special: Iterable[Days]) -> list[int]:
     """Return the days on which a schedule's rule may change, ascending, from BEGINNING.
 
     These are the first day of each `special` range, such as a holiday, and the day after its last.
     """
-    found = {BEGINNING}
+    changes = {BEGINNING}
     for days in special:
-        found |= {days.first, days.last + 1}
-    return sorted(day for day in found if day <= _ENDLESS)
+        changes |= {days.first, days.last + 1}
+    return sorted(day for day in changes if day <= _ENDLESS)
 
 
 def _spans(changes: Iterable[int], week_on: Callable[[int], Week]) -> list[Span]:
@@ -156,11 +160,11 @@ def _spans(changes: Iterable[int], week_on: Callable[[int], Week]) -> list[Span]
 
 def _disjoint(ranges: Iterable[Days]) -> list[Days]:
     """Return the same days as ascending ranges that do not overlap."""
-    edges = edges_of((days.first, days.last + 1) for days in ranges)
-    return [Days(first, end - 1) for first, end in zip(edges[::2], edges[1::2], strict=True)]
+    half_open = _merged((days.first, days.last + 1) for days in ranges)
+    return [Days(first, end - 1) for first, end in half_open]
 
 
-def _containing(ranges: Sequence[Days], day: int) -> int | None:
+def _index_containing(ranges: Sequence[Days], day: int) -> int | None:
     """Return the index of the range that contains `day`, or None. `ranges` ascend and do not overlap."""
     index = bisect_right(ranges, day, key=lambda days: days.first) - 1
     return index if index >= 0 and day <= ranges[index].last else None

@@ -3,10 +3,10 @@
 from collections.abc import Iterator
 from typing import Final
 
-from fivespot.core.schedule.dates import Days, common_days, days_of, format_day
+from fivespot.core.schedule.dates import Days, common_days, days_of, format_days
 from fivespot.core.schedule.spec import ScheduleSpec
 
-_NAMED: Final = 5
+_MAX_NAMED: Final = 5
 
 
 def reopened_holidays(spec: ScheduleSpec, within: Days) -> Iterator[tuple[str, str, str]]:
@@ -16,19 +16,19 @@ def reopened_holidays(spec: ScheduleSpec, within: Days) -> Iterator[tuple[str, s
     """
     opened = sorted(days_of(text) for entry in spec.overrides if entry.windows for text in entry.dates)
     for index, text in enumerate(spec.holidays):
-        if (holiday := common_days(days_of(text), within)) is None:
+        holiday = common_days(days_of(text), within)
+        if holiday is None:
             continue
-        found = [common for days in opened if (common := common_days(holiday, days))]
-        if found:
-            more = f" and {len(found) - _NAMED} more" if len(found) > _NAMED else ""
-            advice = (
-                f"no effect on {', '.join(map(_shown, found[:_NAMED]))}{more}: an override has windows then, "
-                "and goes before holidays; to close these dates, put them into a schedule of their own, "
-                "as in docs/everyday.md#an-exam-week"
-            )
-            yield f"holidays[{index}]", text, advice
-
-
-def _shown(days: Days) -> str:
-    """Return days as a manifest writes them: one date, or `first/last`."""
-    return "/".join(dict.fromkeys(map(format_day, (days.first, days.last))))
+        overlaps = (common_days(holiday, days) for days in opened)
+        reopened = [days for days in overlaps if days is not None]
+        if not reopened:
+            continue
+        dates = ", ".join(map(format_days, reopened[:_MAX_NAMED]))
+        if len(reopened) > _MAX_NAMED:
+            dates += f" and {len(reopened) - _MAX_NAMED} more"
+        advice = (
+            f"no effect on {dates}: an override has windows then, "
+            "and goes before holidays; to close these dates, put them into a schedule of their own, "
+            "as in docs/everyday.md#an-exam-week"
+        )
+        yield f"holidays[{index}]", text, advice

@@ -2,13 +2,13 @@
 
 import itertools
 from collections.abc import Iterable
-from typing import Final, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from fivespot.core import zones
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.schedules import CapitalMarketsSpec, DateOverride, TimeBasedSpec
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.schedule.dates import days_of, format_day
+from fivespot.core.schedule.dates import Days, days_of, format_day, format_days
 
 TIME_BASED: Final = "TimeBasedSpotSchedule"
 CAPITAL_MARKETS: Final = "CapitalMarketsSchedule"
@@ -18,6 +18,14 @@ MODELS: Final[dict[object, type[ScheduleSpec]]] = {
     CAPITAL_MARKETS: CapitalMarketsSpec,
 }
 KINDS: Final = (TIME_BASED, CAPITAL_MARKETS)
+
+
+class _DatesEntry(NamedTuple):
+    """The days of `overrides[override_index].dates[position]`."""
+
+    days: Days
+    override_index: int
+    position: int
 
 
 def read_spec(kind: object, spec: object) -> ScheduleSpec:
@@ -32,19 +40,17 @@ def read_spec(kind: object, spec: object) -> ScheduleSpec:
 
 def _refuse_repeated_dates(overrides: Iterable[DateOverride]) -> None:
     """Raise InvalidSpec if two entries have the same date, since their order would decide the result."""
-    placed = sorted(
-        (days_of(text), (index, position))
+    entries = sorted(
+        _DatesEntry(days_of(text), index, position)
         for index, override in enumerate(overrides)
         for position, text in enumerate(override.dates)
     )
-    for (before, place), (after, other) in itertools.pairwise(placed):
-        if after.first <= before.last:
-            # If any two sorted ranges overlap, two neighbours do.
-            index, position = max(place, other)
-            days = after if (index, position) == other else before
-            written = format_day(days.first) + (f"/{format_day(days.last)}" if days.last > days.first else "")
+    # If any two sorted ranges overlap, two neighbours do.
+    for earlier, later in itertools.pairwise(entries):
+        if later.days.first <= earlier.days.last:
+            last_written = max(earlier, later, key=lambda entry: (entry.override_index, entry.position))
             raise InvalidSpec(
-                f"overrides[{index}].dates[{position}]",
-                written,
-                f"{format_day(after.first)} has an entry already; write at most one per date",
+                f"overrides[{last_written.override_index}].dates[{last_written.position}]",
+                format_days(last_written.days),
+                f"{format_day(later.days.first)} has an entry already; write at most one per date",
             )

@@ -9,7 +9,7 @@ from attrs import frozen
 
 from fivespot.core.schedule.line import DAY, WEEK, Segments, edges_of
 
-_MONDAY = 3 * DAY
+_EPOCH_AFTER_MONDAY = 3 * DAY
 """Seconds from a Monday 00:00 to 1970-01-01 00:00, a Thursday."""
 
 SevenDays = tuple[Segments, ...]
@@ -35,25 +35,26 @@ class Week:
 
         The week begins in the state `wraps`, and each of its `edges` flips the state.
         """
-        return self.wraps ^ (bisect_right(self.edges, (local + _MONDAY) % WEEK) & 1 == 1)
+        edges_passed = bisect_right(self.edges, (local + _EPOCH_AFTER_MONDAY) % WEEK)
+        return self.wraps ^ (edges_passed % 2 == 1)
 
     def after(self, local: int) -> int | None:
         """Return the first local second after `local` at which the schedule opens or closes, or None."""
         edges = self.edges
         if not edges:
             return None
-        second = (local + _MONDAY) % WEEK
-        index = bisect_right(edges, second)
-        return local - second + (edges[index] if index < len(edges) else edges[0] + WEEK)
+        second_of_week = (local + _EPOCH_AFTER_MONDAY) % WEEK
+        index = bisect_right(edges, second_of_week)
+        return local - second_of_week + (edges[index] if index < len(edges) else edges[0] + WEEK)
 
     def before(self, local: int) -> int | None:
         """Return the last local second up to `local` at which the schedule opens or closes, or None."""
         edges = self.edges
         if not edges:
             return None
-        second = (local + _MONDAY) % WEEK
-        index = bisect_right(edges, second)
-        return local - second + (edges[index - 1] if index else edges[-1] - WEEK)
+        second_of_week = (local + _EPOCH_AFTER_MONDAY) % WEEK
+        index = bisect_right(edges, second_of_week)
+        return local - second_of_week + (edges[index - 1] if index else edges[-1] - WEEK)
 
 
 def week_of(days: SevenDays) -> Week:
@@ -62,16 +63,16 @@ def week_of(days: SevenDays) -> Week:
     A window is `(start, end)` in seconds after its day's midnight. The result has the seconds of the week at
     which the schedule opens or closes.
     """
-    placed = [
+    one_week = [
         (weekday * DAY + start, weekday * DAY + end)
         for weekday, segments in enumerate(days)
         for start, end in segments
     ]
     # A segment may cross the week's ends. With a copy before and after it, the middle week is complete.
-    turned = [(start + turn, end + turn) for turn in (-WEEK, 0, WEEK) for start, end in placed]
-    edges = edges_of(turned)
+    three_weeks = [(start + shift, end + shift) for shift in (-WEEK, 0, WEEK) for start, end in one_week]
+    edges = edges_of(three_weeks)
     inside = tuple(edge for edge in edges if 0 <= edge < WEEK)
-    return Week(days, inside, wraps=bisect_right(edges, WEEK - 1) & 1 == 1)
+    return Week(days, inside, wraps=bisect_right(edges, WEEK - 1) % 2 == 1)
 
 
 NEVER = week_of(((),) * 7)
