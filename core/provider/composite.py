@@ -24,11 +24,11 @@ from fivespot.core.provider.forecast import Forecast
 from fivespot.core.provider.nesting import refusal_of
 from fivespot.core.provider.publish import stored_status
 
-_NAMED: Final = 5
+_MAX_NAMED: Final = 5
 """Members without an answer that a message names at most."""
 
 
-class _Says(Protocol):
+class _MemberAnswer(Protocol):
     """What `allOf`, `anyOf`, `not` and `firstOf` need to know of a member, now or at another instant."""
 
     @property
@@ -40,7 +40,7 @@ class _Says(Protocol):
         """Whether this member gives no answer on purpose, so that `firstOf` takes the next one."""
 
 
-S = TypeVar("S", bound=_Says)
+S = TypeVar("S", bound=_MemberAnswer)
 
 
 @attrs.frozen(kw_only=True)
@@ -63,16 +63,16 @@ class _Outcome(Generic[S]):
     """The result of `allOf`, `anyOf`, `not` or `firstOf` over the answers of its members.
 
     Attributes:
-        by: the members that decide.
-        enough: whether each of them alone decides. Then the result lasts until the last of them changes, else
-            until the first.
-        passed: members that `firstOf` skipped; the result lasts until one of them changes.
+        deciding: the members that decide.
+        each_suffices: whether each of them alone decides. Then the result lasts until the last of them
+            changes, else until the first.
+        skipped: members that `firstOf` skipped; the result lasts until one of them changes.
     """
 
     active: bool | None
-    by: tuple[S, ...]
-    enough: bool = False
-    passed: tuple[S, ...] = ()
+    deciding: tuple[S, ...]
+    each_suffices: bool = False
+    skipped: tuple[S, ...] = ()
     abstains: bool = False
 
 
@@ -92,38 +92,41 @@ class Composite:
         or are nested too deeply give no answer.
         """
         members = inputs.members
-        seen = [_member(reference, members, now) for reference in self.references]
-        wrong = refusal_of(self.references, members)
-        if wrong is not None:
-            return wrong
-        outcome = self._outcome(seen)
+        member_answers = [_read_member(reference, members, now) for reference in self.references]
+        refusal = refusal_of(self.references, members)
+        if refusal is not None:
+            return refusal
+        outcome = self._combine(member_answers)
         if outcome.active is None:
-            return self._unknown(outcome, now)
-        told = ", ".join(messages.answer(member.name, bool(member.active)) for member in outcome.by)
-        change = Forecast(members, now).change(self, outcome.active)
-        lasts = Forecast(members, now, sure=True).active_until(self, change) if outcome.active else None
+            return self._unresolved_answer(outcome, now)
+        causes = ", ".join(messages.answer(member.name, bool(member.active)) for member in outcome.deciding)
+        next_transition = Forecast(members, now).change(self, outcome.active)
+        lasts_until = (
+            Forecast(members, now, sure=True).active_until(self, next_transition) if outcome.active else None
+        )
         return LogicAnswer(
             active=outcome.active,
             reason=reasons.MEMBERS_ACTIVE if outcome.active else reasons.MEMBERS_INACTIVE,
-            message=f"{messages.answer(self.operator, outcome.active)}: {told}",
-            next_transition=change,
-            lasts_until=lasts if lasts != change else None,
+            message=f"{messages.answer(self.operator, outcome.active)}: {causes}",
+            next_transition=next_transition,
+            lasts_until=lasts_until if lasts_until != next_transition else None,
         )
 
     def predict(self, at: datetime, forecast: Outlook) -> Prediction:
         """Return the answer at another instant, from the answers of the referenced providers at that instant.
 
         Its `edge` says until when it lasts at least; if `forecast` searches the past, since when. If each
-        deciding provider is `enough` alone, as in an active `anyOf`, the furthest of their edges counts, else
+        deciding provider suffices alone, as in an active `anyOf`, the furthest of their edges counts, else
         the nearest.
         """
-        outcome = self._outcome([forecast.predict(reference, at) for reference in self.references])
-        edges = [prediction.edge for prediction in (*outcome.by, *outcome.passed)]
-        known = [edge for edge in edges if edge is not None]
-        if not known or (outcome.enough and None in edges):
+        outcome = self._combine([forecast.predict(reference, at) for reference in self.references])
+        edges = [prediction.edge for prediction in (*outcome.deciding, *outcome.skipped)]
+        finite_edges = [edge for edge in edges if edge is not None]
+        lasts_for_ever = not finite_edges or (outcome.each_suffices and None in edges)
+        if lasts_for_ever:
             return Prediction(active=outcome.active, abstains=outcome.abstains)
         furthest, nearest = (min, max) if forecast.back else (max, min)
-        edge = furthest(known) if outcome.enough else nearest(known)
+        edge = furthest(finite_edges) if outcome.each_suffices else nearest(finite_edges)
         return Prediction(active=outcome.active, edge=edge, abstains=outcome.abstains)
 
     def causes(self, active: bool | None, members: Members, now: datetime) -> set[str]:  # noqa: FBT001 - a value
@@ -132,16 +135,17 @@ class Composite:
         Commands mark these referenced providers when they explain the composite. `active` is the answer that
         they show, which may be older than that of the members.
         """
-        outcome = self._outcome([_member(reference, members, now) for reference in self.references])
-        return {member.name for member in outcome.by} if outcome.active is active else set()
+        outcome = self._combine([_read_member(reference, members, now) for reference in self.references])
+        return {member.name for member in outcome.deciding} if outcome.active is active else set()
 
-    def _outcome(self, seen: Sequence[S]) -> _Outcome[S]:
-        """Combine the members' answers in `seen` by the composite's operator, and say which ones decide."""
+    def _combine(self, answers: Sequence[S]) -> _Outcome[S]:
+        """Combine the members' answers by the composite's operator, and say which ones decide."""
         if self.operator in ("allOf", "anyOf"):
-            return _unless(seen, exception=self.operator == "anyOf")
-        return {"not": _not, "firstOf": _first_of}[self.operator](seen)
+            return _any_or_all(answers, decisive=self.operator == "anyOf")
+        evaluate = {"not": _not, "firstOf": _first_of}[self.operator]
+        return evaluate(answers)
 
-    def _unknown(self, outcome: _Outcome[_Member], now: datetime) -> LogicAnswer:
+    def _unresolved_answer(self, outcome: _Outcome[_Member], now: datetime) -> LogicAnswer:
         """Return the result for a composite without an answer. Its message names the unknown members.
 
         If all of them are only briefly stale, the result is not `settled`: nothing is published, and the
@@ -150,93 +154,100 @@ class Composite:
         if outcome.abstains:
             text = f"every member of {self.operator} abstains"
             return LogicAnswer(active=None, reason=reasons.EXPIRED, message=text)
-        told = "; ".join(f"{member.name}: {member.verdict.message}" for member in outcome.by[:_NAMED])
-        told += f"; and {rest} more" if (rest := len(outcome.by) - _NAMED) > 0 else ""
+        unknown = outcome.deciding
+        causes = "; ".join(f"{member.name}: {member.verdict.message}" for member in unknown[:_MAX_NAMED])
+        if len(unknown) > _MAX_NAMED:
+            causes += f"; and {len(unknown) - _MAX_NAMED} more"
         # Each edit makes a member stale for a moment. Write nothing yet if that is the only reason.
-        young = [stale_until(member.stale or member.verdict, now) for member in outcome.by]
-        waits = [until for until in young if until is not None]
-        settled = len(waits) < len(young)
+        grace_ends = [stale_until(member.stale or member.verdict, now) for member in unknown]
+        running_grace_ends = [end for end in grace_ends if end is not None]
+        all_in_grace = len(running_grace_ends) == len(unknown)
         return LogicAnswer(
             active=None,
             reason=reasons.MEMBER_UNRESOLVED,
-            message=f"{self.operator} has no answer: {told}",
-            wake_at=None if settled else min(waits),
-            settled=settled,
+            message=f"{self.operator} has no answer: {causes}",
+            wake_at=min(running_grace_ends) if all_in_grace else None,
+            settled=not all_in_grace,
         )
 
 
-def _member(reference: ScheduleReference, members: Members, now: datetime) -> _Member:
-    """Read the published answer of a provider that a composite references, and whether it abstains.
-
-    Once its announced transition is due, the answer counts as unknown until it publishes the new one. For the
-    kinds of third parties, whose announcement may be an estimate, that lasts only for `STALE_GRACE`.
-    """
+def _read_member(reference: ScheduleReference, members: Members, now: datetime) -> _Member:
+    """Read the published answer of a provider that a composite references, and whether it abstains."""
     provider = members.seen(reference)
     verdict = verdict_of(provider, reference)
     view = value_of(provider)
-    ready = condition(stored_status(view.status).conditions, reasons.READY) if view is not None else None
-    # Read `Ready`, not `active`: a provider that abstains from the beginning never published `active`.
-    abstains = (
-        view is not None
-        and not view.stale
-        and ready is not None
-        and (ready.status, ready.reason) == ("False", reasons.EXPIRED)
-    )
-    stale = (
-        attrs.evolve(verdict, reason=reasons.PROVIDER_STALE, stale_since=view.stale_since)
-        if view and view.stale
-        else None
-    )
-    due = verdict.next_transition
-    if due is not None and due <= now < later(due, STALE_GRACE):
-        # When one member closes as another opens, the composite would flip until both have published.
-        text = f"{reference.label} is about to publish its transition of {format_instant(due)}"
-        verdict = Verdict(active=None, reason=reasons.PROVIDER_STALE, message=text, stale_since=due)
-    elif due is not None and due <= now and is_punctual(reference):
-        # Else the composite would repeat this answer without its end, and no machine would see it overdue.
-        text = messages.provider_overdue(verdict.message)
-        verdict = Verdict(active=None, reason=reasons.PROVIDER_STALE, message=text, stale_since=due)
+    abstains = False
+    stale = None
+    if view is not None:
+        # Read `Ready`, not `active`: a provider that abstains from the beginning never published `active`.
+        ready = condition(stored_status(view.status).conditions, reasons.READY)
+        if view.stale:
+            stale = attrs.evolve(verdict, reason=reasons.PROVIDER_STALE, stale_since=view.stale_since)
+        elif ready is not None:
+            abstains = ready.status == "False" and ready.reason == reasons.EXPIRED
     return _Member(
         name=reference.label,
-        verdict=verdict,
+        verdict=_unknown_if_overdue(verdict, reference, now),
         abstains=abstains,
         stale=stale,
     )
 
 
-def _unless(seen: Sequence[S], *, exception: bool) -> _Outcome[S]:
-    """Evaluate `anyOf` (`exception` is True) or `allOf` (`exception` is False) in three-valued logic.
+def _unknown_if_overdue(verdict: Verdict, reference: ScheduleReference, now: datetime) -> Verdict:
+    """Return the verdict, or an unknown one if the provider has not yet published a transition that is due.
 
-    The result is `exception` if any member answers it; else unknown if any member is unknown; else the
-    opposite.
+    For the kinds of third parties, whose announcement may be an estimate, that lasts only for `STALE_GRACE`.
     """
-    deciding = tuple(member for member in seen if member.active is exception)
+    due_at = verdict.next_transition
+    if due_at is None or now < due_at:
+        return verdict
+    if now < later(due_at, STALE_GRACE):
+        # When one member closes as another opens, the composite would flip until both have published.
+        text = f"{reference.label} is about to publish its transition of {format_instant(due_at)}"
+    elif is_punctual(reference):
+        # Else the composite would repeat this answer without its end, and no machine would see it overdue.
+        text = messages.provider_overdue(verdict.message)
+    else:
+        return verdict
+    return Verdict(active=None, reason=reasons.PROVIDER_STALE, message=text, stale_since=due_at)
+
+
+def _any_or_all(answers: Sequence[S], *, decisive: bool) -> _Outcome[S]:
+    """Evaluate `anyOf`, in which one True is `decisive`, or `allOf`, in which one False is."""
+    deciding = tuple(member for member in answers if member.active is decisive)
     if deciding:
-        return _Outcome(active=exception, by=deciding, enough=True)
-    unknown = tuple(member for member in seen if member.active is None)
-    return _Outcome(active=None, by=unknown) if unknown else _Outcome(active=not exception, by=tuple(seen))
+        return _Outcome(active=decisive, deciding=deciding, each_suffices=True)
+    unknown = tuple(member for member in answers if member.active is None)
+    if unknown:
+        return _Outcome(active=None, deciding=unknown)
+    return _Outcome(active=not decisive, deciding=tuple(answers))
 
 
-def _not(seen: Sequence[S]) -> _Outcome[S]:
+def _not(answers: Sequence[S]) -> _Outcome[S]:
     """Evaluate a composite's `not`: the opposite of its only member's answer. Unknown stays unknown."""
-    (only,) = seen
-    return _Outcome(active=None if only.active is None else not only.active, by=(only,))
+    (only,) = answers
+    return _Outcome(active=None if only.active is None else not only.active, deciding=(only,))
 
 
-def _first_of(seen: Sequence[S]) -> _Outcome[S]:
+def _first_of(answers: Sequence[S]) -> _Outcome[S]:
     """Evaluate a composite's `firstOf`: the answer of the first member that does not abstain on purpose.
 
     If that member's answer is unknown, so is the result. If all members abstain, so does the composite.
     """
-    for index, member in enumerate(seen):
+    for index, member in enumerate(answers):
         if not member.abstains:
-            return _Outcome(active=member.active, by=(member,), passed=tuple(seen[:index]))
-    return _Outcome(active=None, by=tuple(seen), abstains=True)
+            return _Outcome(active=member.active, deciding=(member,), skipped=tuple(answers[:index]))
+    return _Outcome(active=None, deciding=tuple(answers), abstains=True)
 
 
 def read_composite(spec: Mapping[str, Any]) -> Composite:
     """Read the spec of a CompositeSpotSchedule; raise InvalidSpec if it is refused."""
-    found = decode_valid(spec, CompositeSpec)
-    operators = {"allOf": found.all_of, "anyOf": found.any_of, "not": found.not_, "firstOf": found.first_of}
+    decoded = decode_valid(spec, CompositeSpec)
+    operators = {
+        "allOf": decoded.all_of,
+        "anyOf": decoded.any_of,
+        "not": decoded.not_,
+        "firstOf": decoded.first_of,
+    }
     operator, references = next((name, given) for name, given in operators.items() if given is not None)
     return Composite(operator, references or ())

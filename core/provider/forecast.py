@@ -16,9 +16,9 @@ from fivespot.core.provider.answer import Logic, Members, Prediction
 from fivespot.core.provider.nesting import nesting_of, refusal_of
 
 _SECOND: Final = timedelta(seconds=1)
-_FAR: Final = timedelta(days=8)
+_HORIZON: Final = timedelta(days=8)
 """How far to search without an announced end: more than the label `hours-left` ever promises then."""
-_LOOKS: Final = 1000
+_MAX_LOOKUPS: Final = 1000
 """The most answers that one forecast looks up, which takes some milliseconds.
 
 The more providers a composite has, the fewer instants are examined.
@@ -54,52 +54,50 @@ class Forecast:
         next, for a limited number of steps. Return None if there is no such change, or if it is unknown.
         """
         at = self.now
-        instants = self._instants(logic)
+        instants_left = self._max_instants(logic)
         try:
-            while (
-                (prediction := logic.predict(at, self))
-                and prediction.active is active
-                and prediction.edge is not None
-            ):
-                if not (instants := instants - 1):
+            while True:
+                prediction = logic.predict(at, self)
+                if prediction is None or prediction.active is not active or prediction.edge is None:
+                    break
+                instants_left -= 1
+                if instants_left == 0:
                     return None
                 at = prediction.edge - _SECOND if self.back else prediction.edge
-            found = at + _SECOND if self.back else at
+            changes_at = at + _SECOND if self.back else at
         except OverflowError:
             return None
-        return (
-            found if prediction is not None and prediction.active is (not active) and at != self.now else None
-        )
+        is_opposite = prediction is not None and prediction.active is (not active)
+        return changes_at if is_opposite and at != self.now else None
 
     def active_until(self, logic: Logic, change: datetime | None) -> datetime | None:
         """Return until when a provider is sure to stay active, which may be `NO_END`; None if not even now.
 
         A composite publishes this as `activeAtLeastUntil`. The search jumps from one possible change (`edge`)
-        to the next. It ends at `change`, the predicted next transition, or without one `_FAR` after the first
-        edge. At that edge a member changes, and the composite searches again.
+        to the next. It ends at `change`, the predicted next transition, or without one `_HORIZON` after the
+        first edge. At that edge a member changes, and the composite searches again.
         """
         at = self.now
-        enough = change
-        for _ in range(self._instants(logic)):
+        search_end = change
+        for _ in range(self._max_instants(logic)):
             prediction = logic.predict(at, self)
             if prediction is None or not prediction.active:
                 break
             if prediction.edge is None or prediction.edge >= NO_END:
                 return NO_END
             at = prediction.edge
-            enough = enough or later(prediction.edge, _FAR)
-            if at >= enough:
+            search_end = search_end or later(prediction.edge, _HORIZON)
+            if at >= search_end:
                 break
         return at if at != self.now else None
 
-    def _instants(self, logic: Logic) -> int:
-        """Return how many instants a search may examine: `_LOOKS` divided by the number of providers.
+    def _max_instants(self, logic: Logic) -> int:
+        """Return how many instants a search may examine, so that no large composite blocks the controller.
 
-        `_LOOKS` is the budget of answers for one search. Each instant costs one answer of every provider
-        below `logic`, so a large composite cannot block the controller.
+        Each instant costs one lookup for every provider below `logic`.
         """
         # The limit does not depend on what other forecasts have left in `shared`, nor does the result.
-        return _LOOKS // (len(nesting_of(logic.references, self.members).providers) or 1)
+        return _MAX_LOOKUPS // (len(nesting_of(logic.references, self.members).providers) or 1)
 
     def predict(self, reference: ScheduleReference, at: datetime) -> Prediction:
         """Return the answer of the referenced provider at `at`, and cache it for the other composites.
@@ -108,35 +106,47 @@ class Forecast:
         the references form a cycle or are nested too deeply.
         """
         key = (reference.label, at, self.back, self.sure)
-        known = self.members.shared.predictions
-        if key not in known:
+        cache = self.members.shared.predictions
+        if key not in cache:
             # Else the recursion would not end, or would overflow the stack.
             if refusal_of([reference], self.members):
                 return Prediction(active=None)
             logic = self.members.logic(reference)
-            known[key] = (logic and logic.predict(at, self)) or self._published(reference, at)
-        return known[key]
+            from_spec = logic.predict(at, self) if logic is not None else None
+            cache[key] = from_spec or self._predict_from_status(reference, at)
+        return cache[key]
 
-    def _published(self, reference: ScheduleReference, at: datetime) -> Prediction:
+    def _predict_from_status(self, reference: ScheduleReference, at: datetime) -> Prediction:
         """Predict a provider's answer at `at` from its published status, if its spec does not determine it.
 
-        The published answer holds up to its transition, and the opposite for one second beyond that. Any
-        other instant is unknown. With `back`, the transition is the last one instead of the next. With
-        `sure`, an answer without an announced end counts only up to its `activeAtLeastUntil`.
+        With `sure`, an answer without an announced end counts only up to its `activeAtLeastUntil`.
         """
         verdict = verdict_of(self.members.seen(reference), reference)
         if verdict.active is None:
             return Prediction(active=None)
         if self.sure and (verdict.next_transition is None or verdict.active_until is not None):
-            known = verdict.active_until is not None and at < verdict.active_until
-            return Prediction(active=True, edge=verdict.active_until) if known else Prediction(active=None)
-        edge = verdict.next_transition
-        beyond = at
-        if self.back:
-            edge = verdict.last_transition
-            beyond = at + _SECOND
-        if edge is None or (at >= edge if self.back else at < edge):
-            return Prediction(active=verdict.active, edge=edge)
-        if beyond != edge:
+            if verdict.active_until is not None and at < verdict.active_until:
+                return Prediction(active=True, edge=verdict.active_until)
             return Prediction(active=None)
-        return Prediction(active=not verdict.active, edge=at if self.back else at + _SECOND)
+        if self.back:
+            return _predict_past(at, verdict.last_transition, active=verdict.active)
+        return _predict_future(at, verdict.next_transition, active=verdict.active)
+
+
+def _predict_past(at: datetime, last_transition: datetime | None, *, active: bool) -> Prediction:
+    """Return `active` back to the transition, the opposite for the second before it, and else unknown."""
+    next_second = at + _SECOND
+    if last_transition is None or at >= last_transition:
+        return Prediction(active=active, edge=last_transition)
+    if next_second == last_transition:
+        return Prediction(active=not active, edge=at)
+    return Prediction(active=None)
+
+
+def _predict_future(at: datetime, next_transition: datetime | None, *, active: bool) -> Prediction:
+    """Return `active` up to the transition, the opposite for the second from then on, and else unknown."""
+    if next_transition is None or at < next_transition:
+        return Prediction(active=active, edge=next_transition)
+    if at == next_transition:
+        return Prediction(active=not active, edge=at + _SECOND)
+    return Prediction(active=None)

@@ -26,11 +26,11 @@ class Manual(Unaided):
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:  # noqa: ARG002 - it needs none
         """Return the answer that the person has set, or after `until` that of `then`."""
         if self.until is None or now < self.until:
-            return self._set(self.active, self.until, changes=self.active is not self.then)
+            return self._answer_until(self.until, active=self.active, changes=self.active is not self.then)
         if self.then is None:
             text = f"no answer since {format_instant(self.until)}, because spec.then is Abstain"
             return LogicAnswer(active=None, reason=reasons.EXPIRED, message=text)
-        return self._set(self.then, None, changes=False)
+        return self._answer_until(None, active=self.then, changes=False)
 
     def predict(self, at: datetime, forecast: Outlook) -> Prediction | None:
         """Return a ManualSpotSchedule's answer at `at`, so that a composite can find its own transitions.
@@ -38,11 +38,13 @@ class Manual(Unaided):
         The prediction's `edge` says until when the answer lasts. In a search of the past it says since when:
         the answer of `spec.then` has applied since `spec.until`.
         """
-        answer = super().predict(at, forecast)
-        ended = self.until is not None and at >= self.until
-        return attrs.evolve(answer, edge=self.until) if answer and forecast.back and ended else answer
+        prediction = super().predict(at, forecast)
+        has_ended = self.until is not None and at >= self.until
+        if prediction is not None and forecast.back and has_ended:
+            return attrs.evolve(prediction, edge=self.until)
+        return prediction
 
-    def _set(self, active: bool, until: datetime | None, *, changes: bool) -> LogicAnswer:  # noqa: FBT001 - a value
+    def _answer_until(self, until: datetime | None, *, active: bool, changes: bool) -> LogicAnswer:
         """Return the answer `active`, valid up to `until`. `changes` says whether the answer differs then."""
         word = "active" if active else "inactive"
         return LogicAnswer(

@@ -12,7 +12,7 @@ DEPTH: Final = 8
 """Levels to which composites may be nested."""
 COUNTED: Final = 64
 """Providers below a composite that are counted at most."""
-_NAMED: Final = 12
+_MAX_NAMED: Final = 12
 """Composites on the way to a cycle that a message names at most."""
 _CYCLE: Final = Nesting(cyclic=True)
 
@@ -22,19 +22,19 @@ def nesting_of(references: Sequence[ScheduleReference], members: Members) -> Nes
 
     Results are cached in `members.shared`, so each provider of a namespace is visited only once.
     """
-    known = members.shared.nestings
+    finished = members.shared.nestings
     entered = set[str]()
     # No recursion: a chain of references may be longer than the stack.
     pending = [(reference, False) for reference in references]
     while pending:
-        reference, leaving = pending.pop()
-        if leaving:
-            known[reference.label] = _above(_references(reference, members), known)
-        elif reference.label not in known and reference.label not in entered:
+        reference, members_are_done = pending.pop()
+        if members_are_done:
+            finished[reference.label] = _combined_nesting(_references_of(reference, members), finished)
+        elif reference.label not in finished and reference.label not in entered:
             entered.add(reference.label)
             pending.append((reference, True))
-            pending += [(member, False) for member in _references(reference, members)]
-    return _above(references, known)
+            pending += [(member, False) for member in _references_of(reference, members)]
+    return _combined_nesting(references, finished)
 
 
 def refusal_of(references: Sequence[ScheduleReference], members: Members) -> LogicAnswer | None:
@@ -52,19 +52,19 @@ def refusal_of(references: Sequence[ScheduleReference], members: Members) -> Log
     return None
 
 
-def _references(reference: ScheduleReference, members: Members) -> Sequence[ScheduleReference]:
+def _references_of(reference: ScheduleReference, members: Members) -> Sequence[ScheduleReference]:
     """Return the providers that a composite references; none for another kind or an unreadable spec."""
     logic = members.logic(reference)
     return logic.references if logic is not None else ()
 
 
-def _above(references: Sequence[ScheduleReference], known: dict[str, Nesting]) -> Nesting:
+def _combined_nesting(references: Sequence[ScheduleReference], finished: dict[str, Nesting]) -> Nesting:
     """Return the depth, the providers and any cycle below a composite with these `references`.
 
-    `known` has the same summary for each provider that the depth-first search has finished.
+    `finished` has the same summary for each provider that the depth-first search has finished.
     """
     # A member without a result is still being visited, so it contains this provider.
-    below = {reference.label: known.get(reference.label, _CYCLE) for reference in references}
+    below = {reference.label: finished.get(reference.label, _CYCLE) for reference in references}
     if any(member.cyclic for member in below.values()):
         return _CYCLE
     providers = set(below).union(*(member.providers for member in below.values()))
@@ -77,10 +77,10 @@ def _above(references: Sequence[ScheduleReference], known: dict[str, Nesting]) -
 def _way_to_cycle(references: Sequence[ScheduleReference], members: Members) -> list[str]:
     """Return the labels of the providers on a path into a cycle of references, for a message."""
     way: list[str] = []
-    for _ in range(_NAMED):
+    for _ in range(_MAX_NAMED):
         step = next(member for member in references if members.shared.nestings[member.label].cyclic)
         if step.label in way:
             return [*way, step.label]
         way.append(step.label)
-        references = _references(step, members)
+        references = _references_of(step, members)
     return [*way, "..."]

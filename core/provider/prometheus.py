@@ -46,11 +46,11 @@ class QueryLogic:
         result = history.result
         if result.active is None:
             return LogicAnswer(active=None, reason=result.reason, message=result.text)
-        waits = inputs.published is not None and history.lasted < self.query.hold
-        active = inputs.published if waits else result.active
-        word, other = ("true", "false") if active else ("false", "true")
+        is_too_recent = inputs.published is not None and history.lasted < self.query.hold
+        active = inputs.published if is_too_recent else result.active
+        word, opposite = ("true", "false") if active else ("false", "true")
         # One text for both cases: a changed message would be another write of the status.
-        suffix = f", or has not been {other} for {self.query.hold} s yet" if self.query.hold else ""
+        suffix = f", or has not been {opposite} for {self.query.hold} s yet" if self.query.hold else ""
         return LogicAnswer(
             active=active,
             reason=reasons.QUERY_TRUE if active else reasons.QUERY_FALSE,
@@ -67,34 +67,44 @@ def truth_of(answer: Any, *, hold_if_empty: bool = False) -> bool:
     Raises:
         QueryError: an error, an incomplete answer, neither true nor false, or no sample with `hold_if_empty`.
     """
-    try:
-        if answer["status"] == "error":
-            said = f"{answer['errorType']}: {answer['error']}"
-            raise QueryError(reasons.QUERY_FAILED, "Prometheus returned an error", said)
-        kind = answer["data"]["resultType"]
-        result = answer["data"]["result"]
-        warnings = [text for text in answer.get("warnings") or () if not text.startswith(_INFO)]
-    except (KeyError, TypeError, AttributeError) as error:
-        raise _unusable("the answer does not have the format of Prometheus's HTTP API") from error
-    # VictoriaMetrics sets isPartial if a storage node did not answer.
-    if warnings or answer.get("isPartial") is True:
-        raise _unusable("the answer may be incomplete", "; ".join(warnings) or "isPartial is true")
-    if kind not in ("vector", "scalar"):
-        raise _unusable(
-            "write a query that returns an instant vector or a scalar; this one returns", str(kind)
-        )
-    try:
-        samples = [result] if kind == "scalar" else [entry["value"] for entry in result]
-        numbers = [float(number) for _time, number in samples]
-    except (KeyError, TypeError, ValueError) as error:
-        # For example a native histogram.
-        raise _unusable("a sample has no number; write a query that returns plain samples") from error
+    numbers = _sample_values(*_complete_result(answer))
     if hold_if_empty and not numbers:
         message = "the query returns no sample, and onEmpty is Hold; check that Prometheus scrapes its series"
         raise QueryError(reasons.QUERY_EMPTY, message)
     if any(math.isnan(number) for number in numbers):
         raise _unusable("a sample is NaN; guard the query, with `> 0` or `or vector(0)`")
     return any(number != 0 for number in numbers)
+
+
+def _complete_result(response: Any) -> tuple[Any, Any]:
+    """Return `resultType` and `result` of a response. Raise QueryError if it is an error, or incomplete."""
+    try:
+        if response["status"] == "error":
+            detail = f"{response['errorType']}: {response['error']}"
+            raise QueryError(reasons.QUERY_FAILED, "Prometheus returned an error", detail)
+        result_type = response["data"]["resultType"]
+        result = response["data"]["result"]
+        warnings = [text for text in response.get("warnings") or () if not text.startswith(_INFO)]
+    except (KeyError, TypeError, AttributeError) as error:
+        raise _unusable("the answer does not have the format of Prometheus's HTTP API") from error
+    # VictoriaMetrics sets isPartial if a storage node did not answer.
+    if warnings or response.get("isPartial") is True:
+        raise _unusable("the answer may be incomplete", "; ".join(warnings) or "isPartial is true")
+    return result_type, result
+
+
+def _sample_values(result_type: Any, result: Any) -> list[float]:
+    """Return the numbers in a vector or a scalar. Raise QueryError for any other result."""
+    if result_type not in ("vector", "scalar"):
+        raise _unusable(
+            "write a query that returns an instant vector or a scalar; this one returns", str(result_type)
+        )
+    try:
+        samples = [result] if result_type == "scalar" else [entry["value"] for entry in result]
+        return [float(number) for _time, number in samples]
+    except (KeyError, TypeError, ValueError) as error:
+        # For example a native histogram.
+        raise _unusable("a sample has no number; write a query that returns plain samples") from error
 
 
 def _unusable(message: str, detail: str = "") -> QueryError:

@@ -77,7 +77,7 @@ def publish(
             next_transition_time=answer.next_transition,
             active_at_least_until=answer.lasts_until if answer.active else None,
             effective_timezone=answer.timezone,
-            conditions=_merge(stored, generation, now, answer),
+            conditions=_conditions_with_ready(stored, generation, now, answer),
         ),
         wake_at=answer.wake_at,
     )
@@ -108,16 +108,16 @@ def _events(stored: ProviderStatus, generation: int, answer: LogicAnswer) -> Ite
             reason = reasons.WINDOW_OPENED if answer.active else reasons.WINDOW_CLOSED
             yield Event(severity=EventType.NORMAL, reason=reason, message=answer.message)
         return
-    before = condition(stored.conditions, reasons.READY)
-    told = (before.status, before.reason) if before is not None else None
+    ready = condition(stored.conditions, reasons.READY)
+    is_reported = ready is not None and ready.status == "False" and ready.reason == answer.reason
     # A new generation that is refused again may have another error.
-    again = answer.reason == reasons.INVALID_SPEC and stored.observed_generation != generation
-    if told != ("False", answer.reason) or again:
+    is_refused_again = answer.reason == reasons.INVALID_SPEC and stored.observed_generation != generation
+    if not is_reported or is_refused_again:
         severity = EventType.NORMAL if answer.reason == reasons.EXPIRED else EventType.WARNING
         yield Event(severity=severity, reason=answer.reason, message=answer.message)
 
 
-def _merge(
+def _conditions_with_ready(
     stored: ProviderStatus, generation: int, now: datetime, answer: LogicAnswer
 ) -> tuple[Condition, ...]:
     """Return the conditions with a new `Ready`. It is False without an answer: machines keep their state."""

@@ -7,6 +7,7 @@ import attrs
 from fivespot.core.api import reasons
 from fivespot.core.deprecated.prometheus import DeprecatedServerFields
 from fivespot.core.errors import FivespotError
+from fivespot.core.retry import doubling_delay
 from fivespot.core.text import one_line
 
 _DETAIL_LENGTH: Final = 300
@@ -118,7 +119,8 @@ def next_delay(query: Query, history: QueryHistory, jitter: float) -> float:
     """
     if history.failures:
         longest = min(max(query.interval, 30.0), 300.0)
-        return min(2.0 ** min(history.failures - 1, 10), longest) * (0.5 + 0.5 * jitter)
+        back_off = doubling_delay(history.failures, first=1.0, most=longest)
+        return back_off * (0.5 + 0.5 * jitter)
     delay = query.interval * (0.9 + 0.2 * jitter)
     # If `interval` is longer than `hold`, ask again as soon as the result can be published.
     remaining = query.hold - history.lasted

@@ -23,22 +23,22 @@ class Timed(Unaided):
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:  # noqa: ARG002 - it needs none
         """Return whether the schedule is active, and until when."""
         active = self.schedule.active(now)
-        due = self.schedule.next_transition(now)
+        changes_at = self.schedule.next_transition(now)
         word = "open" if active else "closed"
         return LogicAnswer(
             active=active,
             reason=self.opened if active else self.closed,
-            message=f"{word} until {format_instant(due)}" if due else f"always {word}",
-            next_transition=due,
-            lasts_until=NO_END if due is None else None,
+            message=f"{word} until {format_instant(changes_at)}" if changes_at else f"always {word}",
+            next_transition=changes_at,
+            lasts_until=NO_END if changes_at is None else None,
             timezone=self.schedule.timezone,
-            wake_at=due,
+            wake_at=changes_at,
         )
 
     def predict(self, at: datetime, forecast: Outlook) -> Prediction:
         """Return whether the schedule is active at `at`, and until when, or, looking back, since when."""
-        edge = self.schedule.prev_transition if forecast.back else self.schedule.next_transition
-        return Prediction(active=self.schedule.active(at), edge=edge(at))
+        find_edge = self.schedule.prev_transition if forecast.back else self.schedule.next_transition
+        return Prediction(active=self.schedule.active(at), edge=find_edge(at))
 
 
 def read_time_based(spec: Mapping[str, Any]) -> Timed:
