@@ -48,12 +48,12 @@ def exchange_calendar(
         known = ", ".join(sorted(exchange_calendars.get_calendar_names(include_aliases=False)))
         raise InvalidSpec("EXCHANGE", name, f"write one of {known}")
     try:
-        exchange, start, end = _widest(exchange_calendars, name, first, last, beside)
+        exchange, start, end = _widest_calendar(exchange_calendars, name, first, last, beside)
     except ValueError as error:
         raise InvalidSpec(
             "years", f"{first:%Y}-{last:%Y}", f"{name} has no data for them: {error}"
         ) from error
-    sessions = {row.Index.date(): tuple(_intervals(row)) for row in exchange.schedule.itertuples()}
+    sessions = {row.Index.date(): tuple(_session_intervals(row)) for row in exchange.schedule.itertuples()}
     sessions |= {day: sessions.get(day, ()) for day in days(start, end) if not first <= day <= last}
     return ExchangeCalendar(
         name=exchange.name,
@@ -64,7 +64,9 @@ def exchange_calendar(
     )
 
 
-def _widest(package: Any, name: str, first: date, last: date, beside: timedelta) -> tuple[Any, date, date]:
+def _widest_calendar(
+    package: Any, name: str, first: date, last: date, beside: timedelta
+) -> tuple[Any, date, date]:
     """Return an exchange's calendar and its range: `first` to `last`, widened by `beside` where possible.
 
     The range cannot always be widened, because the data of some exchanges end with a year.
@@ -75,16 +77,16 @@ def _widest(package: Any, name: str, first: date, last: date, beside: timedelta)
     return package.get_calendar(name, start=first.isoformat(), end=last.isoformat()), first, last
 
 
-def _intervals(row: Any) -> list[Interval]:
+def _session_intervals(row: Any) -> list[Interval]:
     """Return one interval for a session, or two if it has a break. pandas writes NaT if there is no break."""
-    opens = _instant(row.open)
-    closes = _instant(row.close)
+    opens = _utc_datetime(row.open)
+    closes = _utc_datetime(row.close)
     if row.break_start != row.break_start:  # NaT alone is not equal to itself
         return [(opens, closes)]
-    return [(opens, _instant(row.break_start)), (_instant(row.break_end), closes)]
+    return [(opens, _utc_datetime(row.break_start)), (_utc_datetime(row.break_end), closes)]
 
 
-def _instant(value: Any) -> Any:
+def _utc_datetime(value: Any) -> Any:
     """Return a pandas Timestamp as a datetime in UTC."""
     return value.to_pydatetime().astimezone(UTC)
 

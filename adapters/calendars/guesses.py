@@ -9,11 +9,11 @@ from fivespot.core import zones
 from fivespot.core.text import one_line
 
 _WITH_ZONES: Final = ("DTSTART", "DTEND", "RECURRENCE-ID", "EXDATE", "RDATE")
-_ONCE: Final = ("DTSTART", "DTEND", "DURATION", "RECURRENCE-ID")
+_SINGLE_VALUED: Final = ("DTSTART", "DTEND", "DURATION", "RECURRENCE-ID")
 _TIMES: Final = (*_WITH_ZONES, "DURATION", "RRULE")
-_MEANING: Final = (*_TIMES, "STATUS", "SUMMARY")
+_SIGNIFICANT: Final = (*_TIMES, "STATUS", "SUMMARY")
 """If one of these differs, two events differ. The time of the export, or a reminder, does not count."""
-_EARLIEST: Final = 1000
+_EARLIEST_YEAR: Final = 1000
 _LONGEST: Final = timedelta(days=365_000)
 
 
@@ -23,9 +23,10 @@ def refuse_guesses(calendars: Sequence[Any]) -> None:
     Raises:
         ValueError: something is unreadable or ambiguous, so that its meaning would be a guess.
     """
-    _refuse_two_zones(calendars)
+    _refuse_ambiguous_zone_names(calendars)
     for calendar in calendars:
-        if (home := calendar.get("X-WR-TIMEZONE")) is not None and iana_name(home) is None:
+        home = calendar.get("X-WR-TIMEZONE")
+        if home is not None and iana_name(home) is None:
             raise ValueError(
                 f"X-WR-TIMEZONE is {str(home)!r}, which is no time zone of IANA or Windows; correct it, "
                 "or remove the line and use --timezone"
@@ -56,19 +57,23 @@ def periods(calendar: Any) -> Iterator[timedelta]:
                 yield end - start
 
 
-def _refuse_two_zones(calendars: Sequence[Any]) -> None:
+def _refuse_ambiguous_zone_names(calendars: Sequence[Any]) -> None:
     """Refuse different zones with one name, such as `Customized Time Zone`. Merged files may have them."""
-    events = (event for calendar in calendars for event in calendar.walk("VEVENT"))
-    used = {
-        line.params.get("TZID") for event in events for name in _WITH_ZONES for line in lines_of(event, name)
-    }
-    described: dict[str, bytes] = {}
+    used_names = set[str | None]()
+    for calendar in calendars:
+        for event in calendar.walk("VEVENT"):
+            for name in _WITH_ZONES:
+                used_names.update(line.params.get("TZID") for line in lines_of(event, name))
+    definitions: dict[str, bytes] = {}
     for calendar in calendars:
         for zone in calendar.walk("VTIMEZONE"):
             name = str(zone.get("TZID"))
-            text = zone.to_ical()
+            definition = zone.to_ical()
             # For a name of IANA, the packages ignore the definition.
-            if name in used and name not in zones.names() and described.setdefault(name, text) != text:
+            if name not in used_names or name in zones.names():
+                continue
+            first_definition = definitions.setdefault(name, definition)
+            if definition != first_definition:
                 raise ValueError(
                     f"two different time zones have the name {name!r}; "
                     "split the calendars into separate files"
@@ -81,9 +86,11 @@ def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str
         yield "it has no DTSTART"
         return
     broken = [f"{name} cannot be read: {why}" for name, why in event.errors if name in _TIMES]
-    several = [f"it has more than one {name}" for name in _ONCE if isinstance(event.get(name), list)]
-    if broken or several:
-        yield from (*broken, *several)
+    repeated = [
+        f"it has more than one {name}" for name in _SINGLE_VALUED if isinstance(event.get(name), list)
+    ]
+    if broken or repeated:
+        yield from (*broken, *repeated)
         return
     if "EXRULE" in event:
         # RFC 5545 has removed EXRULE, so the packages ignore it.
@@ -97,45 +104,46 @@ def _problems(event: Any, seen: dict[tuple[str, str, int], Any]) -> Iterator[str
                 )
     if any("FREQ" not in rule for rule in lines_of(event, "RRULE")):
         yield "its RRULE cannot be read: it has no FREQ"
-    yield from _length(event)
+    yield from _length_problems(event)
     if "UID" in event:
-        key = (str(event["UID"]), _instant(event.get("RECURRENCE-ID")), int(event.get("SEQUENCE", 0)))
-        before = seen.setdefault(key, event)
-        if any(before.get(name) != event.get(name) for name in _MEANING):
-            yield f"two different events have the UID {key[0]}, and only one would count"
+        uid = str(event["UID"])
+        key = (uid, _recurrence_key(event.get("RECURRENCE-ID")), int(event.get("SEQUENCE", 0)))
+        earlier = seen.setdefault(key, event)
+        if any(earlier.get(name) != event.get(name) for name in _SIGNIFICANT):
+            yield f"two different events have the UID {uid}, and only one would count"
 
 
-def _length(event: Any) -> Iterator[str]:
+def _length_problems(event: Any) -> Iterator[str]:
     """Yield each problem of an event's DTEND and DURATION (RFC 5545, sections 3.6.1, 3.8.2.2 and 3.8.2.5).
 
     Only one of them may be there. DTEND is a date or a time as DTSTART is, and not before it.
     """
     start = event["DTSTART"].dt
-    lasts = timedelta()
-    timed = isinstance(start, datetime)
+    length = timedelta()
+    starts_with_time = isinstance(start, datetime)
     # Thunderbird adds DURATION:PT0S to the DTEND of a moved occurrence.
     if "DURATION" in event and (event["DURATION"].dt or "DTEND" not in event):
-        lasts = event["DURATION"].dt
+        length = event["DURATION"].dt
         if "DTEND" in event:
             yield "it has both DTEND and DURATION"
-        if lasts < timedelta():
-            yield f"its DURATION {lasts} is negative"
-        if not timed and lasts % timedelta(days=1):
-            yield f"its DTSTART is a date, but its DURATION {lasts} is not a number of whole days"
+        if length < timedelta():
+            yield f"its DURATION {length} is negative"
+        if not starts_with_time and length % timedelta(days=1):
+            yield f"its DTSTART is a date, but its DURATION {length} is not a number of whole days"
     elif "DTEND" in event:
         end = event["DTEND"].dt
-        if timed is not isinstance(end, datetime):
+        if starts_with_time != isinstance(end, datetime):
             yield "DTSTART and DTEND must both be dates, or both be times"
             return
-        if timed and (start.tzinfo is None) is not (end.tzinfo is None):
+        if starts_with_time and (start.tzinfo is None) != (end.tzinfo is None):
             yield "DTSTART and DTEND must both have a time zone, or both have none"
             return
-        lasts = end - start
+        length = end - start
         if end < start:
             yield f"DTEND {end} is before DTSTART {start}"
-    if start.year < _EARLIEST or lasts > _LONGEST:
+    if start.year < _EARLIEST_YEAR or length > _LONGEST:
         # The packages subtract this length from the days of interest, and Python has no year 0.
-        yield f"it begins in the year {start.year} and lasts {lasts.days} days; correct its dates"
+        yield f"it begins in the year {start.year} and lasts {length.days} days; correct its dates"
 
 
 def _times(event: Any, name: str) -> Iterator[tuple[str | None, date, date | timedelta | None]]:
@@ -152,7 +160,10 @@ def lines_of(event: Any, name: str) -> list[Any]:
     return lines if isinstance(lines, list) else [lines]
 
 
-def _instant(value: Any) -> str:
+def _recurrence_key(value: Any) -> str:
     """Return a RECURRENCE-ID as text that is the same for all time zones; empty for None."""
-    at = value.dt if value is not None else ""
-    return str(at.astimezone(UTC) if isinstance(at, datetime) and at.tzinfo is not None else at)
+    if value is None:
+        return ""
+    at = value.dt
+    has_zone = isinstance(at, datetime) and at.tzinfo is not None
+    return str(at.astimezone(UTC) if has_zone else at)

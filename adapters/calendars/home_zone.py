@@ -15,33 +15,37 @@ def iana_name(written: object) -> str | None:
     from icalendar.timezone.windows_to_olson import WINDOWS_TO_OLSON  # noqa: PLC0415 - an extra
 
     text = str(written).strip().strip('"')
-    parts = text.split("/")
-    tails = ("/".join(parts[index:]) for index in range(len(parts))) if text.startswith("/") else ()
-    return next((name for name in (text, WINDOWS_TO_OLSON.get(text), *tails) if name in zones.names()), None)
+    candidates = [text, WINDOWS_TO_OLSON.get(text)]
+    if text.startswith("/"):
+        parts = text.split("/")
+        candidates += ["/".join(parts[index:]) for index in range(len(parts))]
+    return next((name for name in candidates if name in zones.names()), None)
 
 
 def home_of(calendar: Any) -> str | None:
     """Return the zone of X-WR-TIMEZONE, else the only one that a calendar defines or uses; else None."""
     if "X-WR-TIMEZONE" in calendar:
         return iana_name(calendar["X-WR-TIMEZONE"])
-    found = {
+    names = {
         iana_name(zone.get("TZID")) or iana_name(zone.get("X-LIC-LOCATION"))
         for zone in calendar.walk("VTIMEZONE")
-    } or {iana_name(start.params["TZID"]) for start in _starts(calendar) if "TZID" in start.params}
-    return found.pop() if len(found) == 1 else None
+    }
+    if not names:
+        names = {iana_name(start.params["TZID"]) for start in _starts(calendar) if "TZID" in start.params}
+    return names.pop() if len(names) == 1 else None
 
 
 def common_home(calendars: Sequence[Any]) -> str | None:
     """Return the zone that the calendars of a file name; None if they name none, or several."""
-    found = {home_of(calendar) for calendar in calendars}
-    return found.pop() if len(found) == 1 else None
+    names = {home_of(calendar) for calendar in calendars}
+    return names.pop() if len(names) == 1 else None
 
 
 def has_dates(calendar: Any) -> bool:
     """Return whether a calendar has an all-day event."""
-    return any(map(is_marked_all_day, calendar.walk("VEVENT"))) or any(
-        not isinstance(start.dt, datetime) for start in _starts(calendar)
-    )
+    if any(map(is_marked_all_day, calendar.walk("VEVENT"))):
+        return True
+    return any(not isinstance(start.dt, datetime) for start in _starts(calendar))
 
 
 def has_floating_times(calendar: Any) -> bool:

@@ -105,14 +105,11 @@ def event_file(
             f"iCalendar files need the packages icalendar and recurring-ical-events; {how_to_install('ical')}"
         ) from error
     # One day more on either side, for zones that are a day apart, and another for what is counted from there.
-    beside = (3 if margins else 2) * _DAY
-    begin = first - beside
-    end = last + _DAY + beside
+    slack = (3 if margins else 2) * _DAY
+    begin = first - slack
+    end = last + _DAY + slack
     try:
-        with path.open("rb") as file:
-            body = file.read(MAX_BYTES + 1)
-        if len(body) > MAX_BYTES:
-            raise ValueError(f"it holds more than {MAX_BYTES // 2**20} MiB; export fewer years")  # noqa: TRY301
+        body = _read_limited(path)
         source = prepared(body, begin, end)
         # This also removes the time zones that an earlier file has defined.
         icalendar.use_zoneinfo()  # type: ignore[no-untyped-call]
@@ -123,19 +120,21 @@ def event_file(
         refuse_too_many(calendars, ("STANDARD", "DAYLIGHT"), begin, end)
         refuse_guesses(calendars)
         home = common_home(calendars)
-        dated = any(map(has_dates, calendars))
+        has_all_day_events = any(map(has_dates, calendars))
         floating = [calendar for calendar in calendars if has_floating_times(calendar)]
-        zone = zone or zones.zone(home if home and (dated or floating) else zones.DEFAULT)
+        if zone is None:
+            needs_home = has_all_day_events or floating
+            zone = zones.zone(home if home and needs_home else zones.DEFAULT)
         for calendar in calendars:
             unify_types(calendar, zone)
         refuse_too_many(calendars, ("VEVENT",), begin, end)
         unread = tuple(unread_parts(calendars))
         # The packages search by the length of the event, but an occurrence may have its own, longer one.
         longest = max((period for calendar in calendars for period in periods(calendar)), default=_DAY)
-        found = sorted(
-            _occurrence(occurrence, zone, margins)
+        occurrences = sorted(
+            _occurrence(parsed, zone, margins)
             for calendar in calendars
-            for occurrence in recurring_ical_events.of(calendar).between(begin - longest, end)
+            for parsed in recurring_ical_events.of(calendar).between(begin - longest, end)
         )
     except OSError as error:
         raise InvalidSpec("FILE", str(path), error.strerror or str(error)) from error
@@ -144,34 +143,49 @@ def event_file(
         raise InvalidSpec("FILE", str(path), f"it cannot be read as iCalendar: {error}") from error
     if not calendars:
         raise InvalidSpec("FILE", str(path), "it has no VCALENDAR")
-    start, end = span(first, last, zone)
-    found = [
-        one for one in found if one.event.start < end and (one.event.end > start or one.event.start >= start)
+    range_start, range_end = span(first, last, zone)
+    occurrences = [
+        occurrence for occurrence in occurrences if _touches(occurrence.event, range_start, range_end)
     ]
-    valid = [one for one in found if not one.is_cancelled]
-    lasting = [one for one in valid if one.event.start < one.event.end]
-    used = {one.place for one in found}
+    not_cancelled = [occurrence for occurrence in occurrences if not occurrence.is_cancelled]
+    lasting = [occurrence for occurrence in not_cancelled if occurrence.event.start < occurrence.event.end]
+    used_places = {occurrence.place for occurrence in occurrences}
+    unused_labels = [label for place, label in source.labels.items() if place not in used_places]
     read_by = " and ".join(f"{package} {version(package)}" for package in _PACKAGES)
     return EventFile(
         name=path.name,
         source=f"sha256:{hashlib.sha256(body).hexdigest()}, read by {read_by}",
-        events=tuple(one.event for one in lasting),
-        cancelled=_names(one for one in found if one.is_cancelled),
-        moments=_names(one for one in valid if one.is_moment),
-        rounded=_names(one for one in lasting if one.is_rounded),
-        free=_names(one for one in lasting if one.is_free),
-        unused=tuple(dict.fromkeys(label for place, label in source.labels.items() if place not in used)),
+        events=tuple(occurrence.event for occurrence in lasting),
+        cancelled=_event_names(occurrence for occurrence in occurrences if occurrence.is_cancelled),
+        moments=_event_names(occurrence for occurrence in not_cancelled if occurrence.is_moment),
+        rounded=_event_names(occurrence for occurrence in lasting if occurrence.is_rounded),
+        free=_event_names(occurrence for occurrence in lasting if occurrence.is_free),
+        unused=tuple(dict.fromkeys(unused_labels)),
         unread=unread,
         zone=zone,
         home=home,
         home_is_guessed=source.uses_zones and not any("X-WR-TIMEZONE" in calendar for calendar in calendars),
-        needs_zone=dated or any("X-WR-TIMEZONE" not in calendar for calendar in floating),
+        needs_zone=has_all_day_events or any("X-WR-TIMEZONE" not in calendar for calendar in floating),
     )
 
 
-def _names(occurrences: Iterable[_Occurrence]) -> tuple[str, ...]:
+def _read_limited(path: Path) -> bytes:
+    """Return the content of a file. Raise ValueError if it has more than MAX_BYTES."""
+    with path.open("rb") as file:
+        body = file.read(MAX_BYTES + 1)
+    if len(body) > MAX_BYTES:
+        raise ValueError(f"it holds more than {MAX_BYTES // 2**20} MiB; export fewer years")
+    return body
+
+
+def _touches(event: CalendarEvent, start: datetime, end: datetime) -> bool:
+    """Whether an event overlaps the time from `start` up to `end`, or has no length and lies inside it."""
+    return event.start < end and (event.end > start or event.start >= start)
+
+
+def _event_names(occurrences: Iterable[_Occurrence]) -> tuple[str, ...]:
     """Return the names of the events of these occurrences, in order and each once."""
-    return tuple(dict.fromkeys(one.event.label for one in occurrences))
+    return tuple(dict.fromkeys(occurrence.event.label for occurrence in occurrences))
 
 
 def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> _Occurrence:
@@ -185,7 +199,9 @@ def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> _Occurrence:
         start, end = whole_minutes(*exact, zone)
     else:
         # Some programs write the same date for the start and the end of one day.
-        start, end = exact = span(parsed.start, max(parsed.start, parsed.end - _DAY), zone)
+        last_day = max(parsed.start, parsed.end - _DAY)
+        exact = span(parsed.start, last_day, zone)
+        start, end = exact
     status = str(parsed.get("STATUS", "")).upper()
     return _Occurrence(
         event=CalendarEvent(*margins.around((start, end)), one_line(str(parsed.get("SUMMARY", "")))),

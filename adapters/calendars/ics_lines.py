@@ -54,29 +54,31 @@ def prepared(body: bytes, begin: date, end: date) -> Prepared:
     if office_encoding(body[:2]).startswith("utf-16"):
         body = office_text(body).encode()
     text = office_text(_FOLD.sub(b"", body))
-    lines = [tidy for line in re.split("[\r\n]+", text) if (tidy := _tidy(line))]
-    events = [(place, _values(lines[place])) for place in _events(lines)]
+    lines = [line for line in map(_tidy, re.split("[\r\n]+", text)) if line]
+    events = [(place, _properties_of(lines[place])) for place in _event_places(lines)]
     # A version outside these days may replace one inside them, so an occurrence's versions stay together.
-    wanted = {_identity(place, found) for place, found in events if _may_touch(found, begin, end)}
-    moved = {found.get("UID") for _, found in events if "RANGE" in found}
+    relevant = {_identity(place, event) for place, event in events if _may_touch(event, begin, end)}
+    moved_series = {event.get("UID") for _, event in events if "RANGE" in event}
     uses_zones = any(";TZID=" in line.upper() for line in lines if line.startswith(_TIMES))
     labels = {}
     first_places = dict[tuple[str, ...], str]()
-    for place, found in events:
+    for place, event in events:
         # Exact copies of an event share one place, so that none of them is reported as left out.
-        first = first_places.setdefault(tuple(lines[place]), str(place.start))
-        labels[first] = _label(found)
-        lines[place.start] += f"\r\n{PLACE}:{first}"
-        if _identity(place, found) not in wanted and found.get("UID") not in moved:
+        first_place = first_places.setdefault(tuple(lines[place]), str(place.start))
+        labels[first_place] = _label(event)
+        lines[place.start] += f"\r\n{PLACE}:{first_place}"
+        if _identity(place, event) not in relevant and event.get("UID") not in moved_series:
             lines[place] = [""] * (place.stop - place.start)
     return Prepared("".join(f"{line}\r\n" for line in lines if line), labels, uses_zones)
 
 
 def _label(event: dict[str, str]) -> str:
     """Return an event's unescaped SUMMARY and first date for a message, such as `Exam (2026-03-02)`."""
-    name = re.sub(r"\\(?:[nN]|(.))", lambda escape: escape[1] or " ", event.get("SUMMARY", ""))
+    summary = re.sub(r"\\(?:[nN]|(.))", lambda escape: escape[1] or " ", event.get("SUMMARY", ""))
+    name = one_line(summary, 200) or "an event"
     day = _DAY.match(event.get("DTSTART", ""))
-    return f"{one_line(name, 200) or 'an event'} ({'-'.join(day.groups()) if day else 'no date'})"
+    first_date = "-".join(day.groups()) if day else "no date"
+    return f"{name} ({first_date})"
 
 
 def _tidy(line: str) -> str:
@@ -86,16 +88,17 @@ def _tidy(line: str) -> str:
     parser would refuse or misread these.
     """
     line = line.strip("\ufeff\x1a\0 \t")
-    if (match := _LINE.match(line)) is None:
+    match = _LINE.match(line)
+    if match is None:
         return line
-    name = match[1].upper()
-    parameters = match[2]
-    value = match[3]
+    name, parameters, value = match.groups()
+    name = name.upper()
     if name in ("BEGIN", "END"):
         value = value.upper()
     elif name in (*_TIMES, "RRULE", "EXRULE"):
         value = _SURPLUS_IN_RULE.sub("", "".join(value.split())).strip(";,")
-        if "VALUE=DATE" in parameters.upper().split(";") and not re.search("T(?!000000)", value):
+        is_declared_date = "VALUE=DATE" in parameters.upper().split(";")
+        if is_declared_date and not re.search("T(?!000000)", value):  # no time other than midnight
             value = value.replace("T000000", "")
         if not value:
             return ""
@@ -106,42 +109,50 @@ def _tidy(line: str) -> str:
     return f"{name}{parameters}:{value}"
 
 
-def _events(lines: list[str]) -> list[slice]:
+def _event_places(lines: list[str]) -> list[slice]:
     """Return the range of lines of each VEVENT. Raise ValueError if BEGIN and END lines do not match."""
-    opened: list[tuple[str, int]] = []
+    open_components: list[str] = []
+    begin_lines: list[int] = []
     places = []
     for number, line in enumerate(lines):
         name, _, component = line.partition(":")
         if name == "BEGIN":
-            if opened and (component == "VCALENDAR" or len(opened) == _MAX_DEPTH):
+            if open_components and (component == "VCALENDAR" or len(open_components) == _MAX_DEPTH):
                 break
-            opened.append((component, number))
-        elif name == "END" and opened:
-            if opened[-1][0] != component:
+            open_components.append(component)
+            begin_lines.append(number)
+        elif name == "END" and open_components:
+            if open_components[-1] != component:
                 break
-            _, start = opened.pop()
+            open_components.pop()
+            start = begin_lines.pop()
             if component == "VEVENT":
                 places.append(slice(start, number + 1))
-    if opened:
-        raise ValueError(f"it is truncated: END:{opened[-1][0][:40]} is missing; export or download it again")
+    if open_components:
+        innermost = open_components[-1]
+        raise ValueError(f"it is truncated: END:{innermost[:40]} is missing; export or download it again")
     return places
 
 
-def _values(lines: list[str]) -> dict[str, str]:
+def _properties_of(lines: list[str]) -> dict[str, str]:
     """Return the values of an event's own properties. Those of a repeated property are joined by blanks.
 
     Nested components such as alarms are skipped. The key `RANGE` is added if the event changes all later
     occurrences, too (THISANDFUTURE).
     """
-    found: dict[str, list[str]] = {}
+    properties: dict[str, list[str]] = {}
     depth = 0
     for match in filter(None, map(_LINE.match, lines)):
-        depth += (match[1] == "BEGIN") - (match[1] == "END")
+        name, parameters, value = match.groups()
+        if name == "BEGIN":
+            depth += 1
+        elif name == "END":
+            depth -= 1
         if depth == 1:
-            found.setdefault(match[1], []).append(match[3])
-            if "THISANDFUTURE" in match[2].upper():
-                found["RANGE"] = []
-    return {name: " ".join(values) for name, values in found.items()}
+            properties.setdefault(name, []).append(value)
+            if "THISANDFUTURE" in parameters.upper():
+                properties["RANGE"] = []
+    return {name: " ".join(values) for name, values in properties.items()}
 
 
 def _identity(place: slice, event: dict[str, str]) -> tuple[object, str]:
@@ -158,15 +169,18 @@ def _may_touch(event: dict[str, str], begin: date, end: date) -> bool:
     This reads only the dates in the unparsed properties, so that an event of other years can be dropped even
     if it is invalid.
     """
-    own = _days(f"{event.get('DTSTART')} {event.get('DTEND')}")
-    if not own:
+    own_days = _day_ordinals(f"{event.get('DTSTART')} {event.get('DTEND')}")
+    if not own_days:
         return True
-    named = own + _days(f"{event.get('RDATE')} {event.get('RECURRENCE-ID')}")
-    lengths = _LENGTH.findall(f"{event.get('DURATION')} {event.get('RDATE')}")
-    lasts = sum(int(count) * _UNIT_DAYS[unit] for count, unit in lengths)
-    starts = [*named[len(own) :], *(_last_start(rule, min(own)) for rule in event.get("RRULE", "").split())]
-    last = max([min(own), *starts]) + max(own) - min(own) + lasts
-    return min(named) < end.toordinal() and last >= begin.toordinal()
+    first_start = min(own_days)
+    other_starts = _day_ordinals(f"{event.get('RDATE')} {event.get('RECURRENCE-ID')}")
+    durations = _LENGTH.findall(f"{event.get('DURATION')} {event.get('RDATE')}")
+    duration_days = sum(int(count) * _UNIT_DAYS[unit] for count, unit in durations)
+    last_starts_of_rules = [_last_start(rule, first_start) for rule in event.get("RRULE", "").split()]
+    latest_start = max([first_start, *other_starts, *last_starts_of_rules])
+    latest_end = latest_start + max(own_days) - first_start + duration_days
+    earliest_start = min([first_start, *other_starts])
+    return earliest_start < end.toordinal() and latest_end >= begin.toordinal()
 
 
 def _last_start(rule: str, first: int) -> float:
@@ -175,25 +189,34 @@ def _last_start(rule: str, first: int) -> float:
     The result and `first`, the day on which the series begins, are ordinals. For a rule with COUNT, the
     result is an upper bound from the longest gap between two occurrences.
     """
-    parts = dict(part.partition("=")[::2] for part in rule.split(";"))
-    if until := _days(parts.get("UNTIL", "")):
+    parts = {}
+    for part in rule.split(";"):
+        name, _, value = part.partition("=")
+        parts[name] = value
+    if until := _day_ordinals(parts.get("UNTIL", "")):
         return until[0]
     count = parts.get("COUNT", "")
     interval = parts.get("INTERVAL", "1")
     frequency = parts.get("FREQ", "")
     # Other filters, or a day that not every month has, make gaps of many years possible.
-    sparse = parts.keys() - {"FREQ", "COUNT", "INTERVAL", "WKST", "BYDAY"} or (
-        frequency in ("MONTHLY", "YEARLY")
-        and ("5" in parts.get("BYDAY", "") or date.fromordinal(first).day > 28)  # noqa: PLR2004
-    )
-    if sparse or not re.fullmatch("[0-9]{1,9} [0-9]{1,9}", f"{count} {interval}"):
+    other_filters = parts.keys() - {"FREQ", "COUNT", "INTERVAL", "WKST", "BYDAY"}
+    if other_filters:
+        return inf
+    if frequency in ("MONTHLY", "YEARLY"):
+        names_fifth_weekday = "5" in parts.get("BYDAY", "")
+        if names_fifth_weekday or date.fromordinal(first).day > 28:  # noqa: PLR2004
+            return inf
+    if not re.fullmatch("[0-9]{1,9} [0-9]{1,9}", f"{count} {interval}"):
         return inf
     return first + int(count) * int(interval) * _LONGEST_GAP_DAYS.get(frequency, 7)
 
 
-def _days(text: str) -> list[int]:
+def _day_ordinals(text: str) -> list[int]:
     """Return the ordinals of the dates in a text. A date that does not exist counts as one nearby."""
-    return [
-        date(max(int(year), 1), min(max(int(month), 1), 12), 1).toordinal() + min(max(int(day), 1), 31) - 1
-        for year, month, day in _DAY.findall(text)
-    ]
+    ordinals = []
+    for year, month, day in _DAY.findall(text):
+        valid_year = max(int(year), 1)
+        valid_month = min(max(int(month), 1), 12)
+        day_of_month = min(max(int(day), 1), 31)
+        ordinals.append(date(valid_year, valid_month, 1).toordinal() + day_of_month - 1)
+    return ordinals

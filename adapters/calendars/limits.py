@@ -28,21 +28,28 @@ def refuse_too_many(calendars: Sequence[Any], components: Sequence[str], begin: 
     Raises:
         ValueError: a rule exceeds a limit, or names no day.
     """
-    since_start = in_range = 0
-    for part in (part for calendar in calendars for name in components for part in calendar.walk(name)):
+    since_start = 0
+    in_range = 0
+    for part in _components_named(calendars, components):
         for rule in lines_of(part, "RRULE"):
-            named = f"{name_of(part)}: RRULE {rule.to_ical().decode()[:100]}"
-            days = max(1, min(part.duration, end - begin).days) if part.name == "VEVENT" else 1
+            rule_label = f"{name_of(part)}: RRULE {rule.to_ical().decode()[:100]}"
+            days_per_occurrence = max(1, min(part.duration, end - begin).days) if part.name == "VEVENT" else 1
             try:
                 for start in _starts(rule, _naive(part["DTSTART"].dt), _naive(end)):
                     since_start += 1
-                    in_range += days if start.date() >= begin else 0
-                    _check(in_range, since_start)
+                    in_range += days_per_occurrence if start.date() >= begin else 0
+                    _require_within_limits(in_range, since_start)
             except ValueError as error:
-                raise ValueError(f"{named}: {error}") from error
+                raise ValueError(f"{rule_label}: {error}") from error
 
 
-def _check(in_range: int, since_start: int) -> None:
+def _components_named(calendars: Sequence[Any], names: Sequence[str]) -> Iterator[Any]:
+    for calendar in calendars:
+        for name in names:
+            yield from calendar.walk(name)
+
+
+def _require_within_limits(in_range: int, since_start: int) -> None:
     """Raise ValueError if the occurrences in the requested days, or since the series began, are too many."""
     if in_range > MAX_OCCURRENCES:
         raise ValueError(
@@ -67,16 +74,18 @@ def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
         raise ValueError("write an INTERVAL of at least 1")
     frequency = rule["FREQ"][0]
     filters = {name for name in rule if name.startswith("BY")}
-    if frequency in _WITHIN_A_DAY and filters & (filters if frequency == "SECONDLY" else _RARE_DAYS):
+    slow_filters = filters if frequency == "SECONDLY" else filters & _RARE_DAYS
+    if frequency in _WITHIN_A_DAY and slow_filters:
         raise ValueError(f"{', '.join(sorted(filters))} is not supported with it; use FREQ=DAILY with BYHOUR")
-    endless = ";".join(p for p in rule.to_ical().decode().split(";") if not p.startswith(("UNTIL", "COUNT")))
+    parts = rule.to_ical().decode().split(";")
+    endless_rule = ";".join(part for part in parts if not part.startswith(("UNTIL", "COUNT")))
     # dateutil searches until the year 9999 for a day like 30 February. So try the rule shortly before then.
-    late = first.replace(year=_PROBE_YEAR - (_PROBE_YEAR - first.year) % _CYCLE_YEARS)
-    if next(iter(rrulestr(endless, dtstart=late)), None) is None:
+    probe_start = first.replace(year=_PROBE_YEAR - (_PROBE_YEAR - first.year) % _CYCLE_YEARS)
+    if next(iter(rrulestr(endless_rule, dtstart=probe_start)), None) is None:
         raise ValueError("it names no day that exists; correct it, or remove the event")
     last = min([end, *map(_naive, rule.get("UNTIL", []))])
     count = rule.get("COUNT", [-1])[0]
-    starts = takewhile(lambda start: start <= last, rrulestr(endless, dtstart=first))
+    starts = takewhile(lambda start: start <= last, rrulestr(endless_rule, dtstart=first))
     return islice(starts, min(count, MAX_SINCE_START + 1) if count >= 0 else None)
 
 

@@ -15,21 +15,23 @@ def unify_types(calendar: Any, zone: tzinfo) -> None:
     Calendar programs mix the two types, which the iCalendar libraries would misread. The events change in
     place. Times without a zone get the file's zone, or else `zone`.
     """
-    own = zones.zone(iana_name(calendar["X-WR-TIMEZONE"])) if "X-WR-TIMEZONE" in calendar else None
-    if own is not None:
+    file_zone = zones.zone(iana_name(calendar["X-WR-TIMEZONE"])) if "X-WR-TIMEZONE" in calendar else None
+    if file_zone is not None:
         # The packages know only IANA's names here.
-        calendar["X-WR-TIMEZONE"] = str(own)
+        calendar["X-WR-TIMEZONE"] = str(file_zone)
     events = calendar.walk("VEVENT")
     for event in events:
-        _unify_edges(event, own or zone)
-    series = {event.get("UID"): event["DTSTART"].dt for event in events if "RECURRENCE-ID" not in event}
+        _unify_edges(event, file_zone or zone)
+    series_starts = {
+        event.get("UID"): event["DTSTART"].dt for event in events if "RECURRENCE-ID" not in event
+    }
     for event in events:
         start = event["DTSTART"].dt
         if "RECURRENCE-ID" in event:
-            start = series.get(event.get("UID"), start)
-        if own and isinstance(start, datetime) and start.tzname() == "UTC":
-            start = start.astimezone(own)
-        _unify_series(event, start, own or zone)
+            start = series_starts.get(event.get("UID"), start)
+        if file_zone and isinstance(start, datetime) and start.tzname() == "UTC":
+            start = start.astimezone(file_zone)
+        _unify_series(event, start, file_zone or zone)
 
 
 def _unify_edges(event: Any, home: tzinfo) -> None:
@@ -40,9 +42,9 @@ def _unify_edges(event: Any, home: tzinfo) -> None:
     edges = [event[name] for name in ("DTSTART", "DTEND") if name in event]
     if "DTEND" in event:
         event.pop("DURATION", None)
-    for edge, meant in zip(edges, (day_meant, end_meant), strict=False):
+    for edge, day_of_edge in zip(edges, (day_meant, end_meant), strict=False):
         if is_marked_all_day(event):
-            edge.dt = meant(edge.dt, home)
+            edge.dt = day_of_edge(edge.dt, home)
         elif isinstance(edge.dt, datetime):
             edge.dt = instant_meant(edge.dt, home, time())
 
@@ -62,9 +64,10 @@ def _unify_series(event: Any, start: date, home: tzinfo) -> None:
     for name in ("EXDATE", "RDATE", "RECURRENCE-ID"):
         # For a date, the packages exclude all occurrences of that day, but also one at its midnight in UTC.
         keeps_dates = name == "EXDATE" and has_other_times(event)
+        type_to_convert = datetime if keeps_dates else date
         for line in lines_of(event, name):
             for value in getattr(line, "dts", [line]):
-                if isinstance(value.dt, datetime if keeps_dates else date):
+                if isinstance(value.dt, type_to_convert):
                     value.dt = like_start(value.dt)
     for rule in lines_of(event, "RRULE"):
         for until in rule.pop("UNTIL", []):

@@ -28,21 +28,27 @@ def _intended_property(name: str) -> str:
     """Return the property that a name seems to misspell, if that one decides when an event is; else empty."""
     if name in _TIMING or name.startswith("X-"):
         return ""
-    return "".join(difflib.get_close_matches(name, _TIMING, n=1, cutoff=0.78))
+    similar = difflib.get_close_matches(name, _TIMING, n=1, cutoff=0.78)
+    return similar[0] if similar else ""
+
+
+def _ignored_components(calendars: Sequence[Any]) -> Iterator[str]:
+    """Yield the type and the name of each component that is neither an event nor a time zone."""
+    for calendar in calendars:
+        parts = calendar.subcomponents if calendar.name == "VCALENDAR" else [calendar]
+        for part in parts:
+            if part.name not in ("VEVENT", "VTIMEZONE"):
+                title = part.get("SUMMARY") or part.get("UID") or ""
+                yield one_line(f"{part.name} {title}", 200)
 
 
 def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
     """Yield warnings on components that are no events, on broken lines, and on series that may get gaps."""
-    others = {
-        one_line(f"{part.name} {part.get('SUMMARY') or part.get('UID') or ''}", 200)
-        for calendar in calendars
-        for part in (calendar.subcomponents if calendar.name == "VCALENDAR" else [calendar])
-        if part.name not in ("VEVENT", "VTIMEZONE")
-    }
+    others = set(_ignored_components(calendars))
     if others:
         yield f"left out, because only events are read: {listed(others, 10)}; enter such times as events"
     events = [event for calendar in calendars for event in calendar.walk("VEVENT")]
-    changed = {str(event.get("UID")) for event in events if "RECURRENCE-ID" in event}
+    uids_with_moved_occurrence = {str(event.get("UID")) for event in events if "RECURRENCE-ID" in event}
     for event in events:
         if broken := [why for name, why in event.errors if not name]:
             yield f"{name_of(event)}: a line is left out ({one_line(broken[0], 200)}); correct that line"
@@ -50,7 +56,7 @@ def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
             if intended := _intended_property(name):
                 yield f"{name_of(event)}: the line {one_line(name)} is left out; did you mean {intended}?"
         start = event["DTSTART"].dt
-        has_exceptions = "EXDATE" in event or str(event.get("UID")) in changed
+        has_exceptions = "EXDATE" in event or str(event.get("UID")) in uids_with_moved_occurrence
         # The packages find an occurrence by its local time and by its time in UTC, and confuse the two.
         if has_exceptions and has_other_times(event) and isinstance(start, datetime):
             yield (
