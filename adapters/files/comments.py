@@ -12,7 +12,9 @@ def has_comments(content: bytes) -> bool:
         return False
     tokens = yaml.scan(content, getattr(yaml, "CSafeLoader", yaml.SafeLoader))
     try:
-        in_values: int = sum(one.value.count("#") for one in tokens if isinstance(one, yaml.ScalarToken))
+        hashes_in_values: int = sum(
+            token.value.count("#") for token in tokens if isinstance(token, yaml.ScalarToken)
+        )
     except yaml.YAMLError:  # JSON that is no YAML
         return False
-    return content.count(b"#") > in_values
+    return content.count(b"#") > hashes_in_values

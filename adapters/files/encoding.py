@@ -20,14 +20,17 @@ def as_utf8(data: bytes, encoding: str = "utf-8") -> bytes:
     Raises:
         UnicodeDecodeError: its `object` has all lines before the fault.
     """
-    with io.BytesIO() as text:
+    with io.BytesIO() as output:
         try:
             for piece in decoded_pieces(data, encoding):
-                text.write((piece if text.tell() else piece.removeprefix("\ufeff")).encode())
+                is_at_start = output.tell() == 0
+                text = piece.removeprefix("\ufeff") if is_at_start else piece
+                output.write(text.encode())
         except UnicodeDecodeError as error:
-            error.object = text.getvalue() + error.object
-            error.start, error.end = text.tell() + error.start, text.tell() + error.end
+            error.object = output.getvalue() + error.object
+            error.start += output.tell()
+            error.end += output.tell()
             raise
-        found = text.getvalue().replace(b"\r\n", b"\n")
+        utf8 = output.getvalue().replace(b"\r\n", b"\n")
     # kubectl adds the last line end, too, which then belongs to a block scalar that ends there.
-    return found if found.endswith(b"\n") else found + b"\n"
+    return utf8 if utf8.endswith(b"\n") else utf8 + b"\n"

@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import attrs
 
@@ -25,6 +25,14 @@ class Contents:
     skipped_files: list[str] = attrs.field(factory=list)
     ignored_kustomizations: list[str] = attrs.field(factory=list)
     unread: list[Unread] = attrs.field(factory=list)
+
+
+class _Parsed(NamedTuple):
+    """A document, or an item of a List, with its `place` in the document."""
+
+    value: Any
+    origin: Origin
+    place: str
 
 
 @without_garbage_collection()
@@ -61,13 +69,13 @@ def read_contents(
         elif isinstance(text, Unread):
             contents.unread.append(text)
         else:
-            _add(contents, text, is_alone=len(paths) == 1 and not text.in_folder)
+            _add_text(contents, text, is_alone=len(paths) == 1 and not text.in_folder)
             if seen is not None:
                 seen(text)
     return contents
 
 
-def _add(contents: Contents, text: Text, *, is_alone: bool) -> None:
+def _add_text(contents: Contents, text: Text, *, is_alone: bool) -> None:
     """Add the objects and problems of one text to `contents`, or record that the file is skipped.
 
     Skipped are kustomizations, empty files, and other tools' files in a folder, unless they have an object of
@@ -76,8 +84,8 @@ def _add(contents: Contents, text: Text, *, is_alone: bool) -> None:
     An empty text that `is_alone`, the only input, is not recorded as skipped: the commands report that as an
     error.
     """
-    parts = [text.fault] if text.fault else list(_parts(text))
-    values = [part[0] for part in parts if not isinstance(part, Problem)]
+    parts = [text.fault] if text.fault else list(_parse_objects(text))
+    values = [part.value for part in parts if not isinstance(part, Problem)]
     if not any(map(is_meant_as_ours, values)):
         if Path(text.file).name in KUSTOMIZATIONS:
             contents.ignored_kustomizations.append(text.file)
@@ -90,11 +98,11 @@ def _add(contents: Contents, text: Text, *, is_alone: bool) -> None:
         if isinstance(part, Problem):
             contents.problems.append(part)
             continue
-        value, origin, place = part
-        if isinstance(found := origin.document(value, place), Problem):
-            contents.problems.append(found)
+        document = part.origin.document(part.value, part.place)
+        if isinstance(document, Problem):
+            contents.problems.append(document)
         else:
-            contents.documents.append(found)
+            contents.documents.append(document)
 
 
 def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
@@ -108,7 +116,7 @@ def _is_foreign(text: Text, values: list[Any], *, broken: bool) -> bool:
     return chart or not all(map(is_object, values))
 
 
-def _parts(text: Text) -> Iterator[tuple[Any, Origin, str] | Problem]:
+def _parse_objects(text: Text) -> Iterator[_Parsed | Problem]:
     """Yield each document, or each item of a List, with its place in the source.
 
     A document that cannot be parsed yields a Problem instead.
@@ -119,4 +127,4 @@ def _parts(text: Text) -> Iterator[tuple[Any, Origin, str] | Problem]:
             continue
         value, source = document
         origin = Origin(file=text.file, line_of=source.line_of)
-        yield from ((item, origin, place) for item, place in unlisted(value))
+        yield from (_Parsed(item, origin, place) for item, place in unlisted(value))

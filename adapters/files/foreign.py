@@ -11,7 +11,7 @@ from fivespot.core.names import MACHINE_GROUP
 _NAMES: Final = (*(kind.name for kind in KINDS), f"{MACHINE_GROUP}/v1")
 """Our kinds, and the apiVersion of our groups: other people's providers have that, too."""
 _OUTSIDE_COMMENTS: Final = re.compile(r"^(?![ \t]*#).+", re.MULTILINE)
-_HEADS: Final = re.compile("^(?:kind|apiVersion):.+", re.MULTILINE)
+_KIND_OR_API_VERSION: Final = re.compile("^(?:kind|apiVersion):.+", re.MULTILINE)
 
 
 def names_our_kind(text: str, *, chart: bool = False) -> bool:
@@ -22,8 +22,10 @@ def names_our_kind(text: str, *, chart: bool = False) -> bool:
     """
     text = text.replace("\0", "")  # UTF-16 that was not recognised
     names = [name for name in _NAMES if name in text]
-    lines = (_HEADS if chart else _OUTSIDE_COMMENTS).finditer(text) if names else ()
-    return any(name in line[0] for line in lines for name in names)
+    if not names:
+        return False
+    relevant_lines = _KIND_OR_API_VERSION if chart else _OUTSIDE_COMMENTS
+    return any(name in line.group() for line in relevant_lines.finditer(text) for name in names)
 
 
 def is_meant_as_ours(value: Any) -> bool:
@@ -33,7 +35,10 @@ def is_meant_as_ours(value: Any) -> bool:
     """
     if isinstance(value, list):
         return any(is_meant_as_ours(item) for item in value if isinstance(item, dict) and "metadata" in item)
-    if not isinstance(value, dict) or (not is_object(value) and {"metadata", "spec"} & value.keys()):
+    if not isinstance(value, dict):
+        return names_our_kind(str(value))
+    is_incomplete_object = not is_object(value) and ("metadata" in value or "spec" in value)
+    if is_incomplete_object:
         return names_our_kind(str(value))
     return any(
         names_our_kind(str(item)) for key, item in value.items() if key.lower() in ("kind", "apiversion")

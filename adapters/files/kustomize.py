@@ -11,7 +11,7 @@ from fivespot.core.text import one_line
 
 KUSTOMIZATIONS: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 _COMMANDS: Final = (("kustomize", "build"), ("kubectl", "kustomize"))
-_MESSAGE: Final = 2000
+_MAX_MESSAGE_LENGTH: Final = 2000
 """Characters of kustomize's error that are shown."""
 
 
@@ -37,18 +37,19 @@ def build(folder: Path, limit: int) -> bytes:
         raise InvalidSpec("", None, "neither kustomize nor kubectl is on the PATH; install one of them")
     with tempfile.TemporaryFile() as output:
         # kustomize never takes an absolute path for an option or a URL.
-        ended = subprocess.run(  # noqa: S603 - a fixed program, without a shell
+        process = subprocess.run(  # noqa: S603 - a fixed program, without a shell
             [*command, folder.absolute()],
             stdin=subprocess.DEVNULL,
             stdout=output,
             stderr=subprocess.PIPE,
             check=False,
         )
-        if ended.returncode:
-            lines = ended.stderr.decode(errors="replace").splitlines()
-            said = one_line(" ".join(line for line in lines if not line.startswith("# Warning")), _MESSAGE)
-            raise InvalidSpec(
-                "", None, f"`{' '.join(command)}` failed: {said or f'exit status {ended.returncode}'}"
+        if process.returncode:
+            lines = process.stderr.decode(errors="replace").splitlines()
+            message = one_line(
+                " ".join(line for line in lines if not line.startswith("# Warning")), _MAX_MESSAGE_LENGTH
             )
+            cause = message or f"exit status {process.returncode}"
+            raise InvalidSpec("", None, f"`{' '.join(command)}` failed: {cause}")
         output.seek(0)
         return output.read(limit)

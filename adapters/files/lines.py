@@ -1,7 +1,7 @@
 """Find the line of a field in the layout of a document."""
 
 import re
-from typing import Final, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 Layout: TypeAlias = tuple[tuple[str | int, int, "Layout"], ...]
 """The entries of a mapping or list: key or index, lines below the parent, and the layout of the value.
@@ -14,29 +14,48 @@ _QUOTED_KEY: Final = re.compile(r'\["(.*?)"\]')
 _INDEX: Final = re.compile(r"\[([0-9]{1,9})\]")
 
 
+class _Step(NamedTuple):
+    """An entry of a layout, with the beginning of a field's path that names it: a key, or `[0]`."""
+
+    prefix: str
+    lines_below_parent: int
+    layout: Layout
+
+
 def row_of(layout: Layout, field: str) -> int:
     """Return the line of a field, from 0; that of its nearest parent if the field is not there.
 
-    `field` is a path such as `spec.windows[0].start`. `layout` has a tuple for each entry of a mapping or
-    list: its key or index, its lines below the parent, and the layout of its value. Messages use the result
-    to point into the file.
+    `field` is a path such as `spec.windows[0].start`. Messages use the result to point into the file.
     """
     row = 0
     while field and layout:
         if quoted := _QUOTED_KEY.match(field):
             field = quoted[1] + field[quoted.end() :]
-        if isinstance(layout[0][0], int):
-            index = _INDEX.match(field)
-            found = [(index[0], *layout[int(index[1])][1:])] if index and int(index[1]) < len(layout) else []
-        else:
-            found = [
-                (name, below, inner)
-                for key, below, inner in layout
-                if field.startswith(name := str(key)) and field[len(name) : len(name) + 1] in ".["
-            ]
-        if not found:
+        first_key, _, _ = layout[0]
+        is_list = isinstance(first_key, int)
+        step = _step_into_list(layout, field) if is_list else _step_into_mapping(layout, field)
+        if step is None:
             break
-        name, below, layout = max(found, key=lambda it: len(it[0]))  # Keys may contain dots.
-        row = row + below
-        field = field[len(name) :].removeprefix(".")
+        row += step.lines_below_parent
+        layout = step.layout
+        field = field.removeprefix(step.prefix).removeprefix(".")
     return row
+
+
+def _step_into_list(layout: Layout, field: str) -> _Step | None:
+    """Return the item whose index begins the path `field`; None if there is none."""
+    match = _INDEX.match(field)
+    if match is None or int(match[1]) >= len(layout):
+        return None
+    _, lines_below_parent, item_layout = layout[int(match[1])]
+    return _Step(match.group(), lines_below_parent, item_layout)
+
+
+def _step_into_mapping(layout: Layout, field: str) -> _Step | None:
+    """Return the entry whose key begins the path `field`. Keys may contain dots, so the longest counts."""
+    steps = []
+    for key, lines_below_parent, value_layout in layout:
+        name = str(key)
+        if field == name or field.startswith((f"{name}.", f"{name}[")):
+            steps.append(_Step(name, lines_below_parent, value_layout))
+    return max(steps, key=lambda step: len(step.prefix), default=None)

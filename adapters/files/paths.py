@@ -60,47 +60,51 @@ def read_files(paths: Sequence[str | Path], *, kustomize: bool = False) -> Itera
     be read gives a Problem. At the end comes an Unread for each skipped entry of a folder that may hold
     manifests.
     """
-    seen: set[str] = set()
-    passed: list[Path] = []
-    for named in dict.fromkeys(os.fspath(path) for path in paths):
-        if kustomize and (folder := kustomized_folder(named)):
-            yield _built(folder)
+    visited: set[str] = set()
+    skipped: list[Path] = []
+    for argument in dict.fromkeys(os.fspath(path) for path in paths):
+        folder = kustomized_folder(argument) if kustomize else None
+        if folder is not None:
+            yield _kustomized_text(folder)
             continue
-        in_folder = os.path.isdir(named)  # noqa: PTH112 - Path.is_dir raises
-        for files in _files(named, seen, passed) if in_folder else [named]:
-            if isinstance(files, Problem):
-                yield files
-            elif (identity := files if files == "-" else os.path.realpath(files)) not in seen:
-                seen.add(identity)
-                text = read_file(files)
+        in_folder = os.path.isdir(argument)  # noqa: PTH112 - Path.is_dir raises
+        files = _manifests_below(argument, visited, skipped) if in_folder else [argument]
+        for file in files:
+            if isinstance(file, Problem):
+                yield file
+                continue
+            real_path = file if file == "-" else os.path.realpath(file)
+            if real_path not in visited:
+                visited.add(real_path)
+                text = read_file(file)
                 yield attrs.evolve(text, in_folder=in_folder) if isinstance(text, Text) else text
     # Only now is it known what another path, or a link to a file, has read.
-    for path in dict.fromkeys(passed):
-        if reason := why_unread(path, seen):
-            yield Unread(_name(str(path)), reason)
+    for path in dict.fromkeys(skipped):
+        if reason := why_unread(path, visited):
+            yield Unread(_printable_path(str(path)), reason)
 
 
-def _built(folder: Path) -> Text | Problem:
+def _kustomized_text(folder: Path) -> Text | Problem:
     """Return the text that kustomize builds from a folder, or the Problem if that fails."""
-    name = f"<kustomize {_name(str(folder))}>"
+    name = f"<kustomize {_printable_path(str(folder))}>"
     try:
         return _decoded(name, build(folder, MAX_BYTES + 1))
     except InvalidSpec as error:
         return problem(name, 0, None, error.remedy)
     except OSError as error:
-        return _unreadable(name, error)
+        return _read_problem(name, error)
 
 
-def _files(folder: str, seen: set[str], passed: list[Path]) -> Iterator[str | Problem]:
+def _manifests_below(folder: str, visited: set[str], skipped: list[Path]) -> Iterator[str | Problem]:
     """Yield the path of each manifest below a folder, and a Problem for an unreadable or empty folder.
 
-    Add the real path of each visited folder to `seen`, and the entries that may be left out to `passed`.
+    Add the real path of each visited folder to `visited`, and the entries that may be left out to `skipped`.
     """
     errors: list[OSError] = []
     empty = True
     for parent, folders, names in os.walk(folder, onerror=errors.append):
-        seen.add(os.path.realpath(parent))
-        passed += (Path(parent, name) for name in sorted(folders))
+        visited.add(os.path.realpath(parent))
+        skipped += (Path(parent, name) for name in sorted(folders))
         folders[:] = sorted(name for name in folders if not name.startswith("."))
         for name in sorted(names):
             path = os.path.join(parent, name)  # noqa: PTH118 - a name that was given as `./x` stays so
@@ -109,18 +113,21 @@ def _files(folder: str, seen: set[str], passed: list[Path]) -> Iterator[str | Pr
                 empty = False
                 yield path
             else:
-                passed.append(Path(path))
+                skipped.append(Path(path))
     for error in errors:
-        yield _unreadable(os.fspath(error.filename), error)
+        yield _read_problem(os.fspath(error.filename), error)
     if empty and not errors:
         yield problem(
-            _name(folder), 0, None, f"the folder holds no manifests; those end in {', '.join(ENDINGS)}"
+            _printable_path(folder),
+            0,
+            None,
+            f"the folder holds no manifests; those end in {', '.join(ENDINGS)}",
         )
 
 
 def read_file(path: str) -> Text | Problem:
     """Return the text of one file; `-` is standard input."""
-    name = "<stdin>" if path == "-" else _name(path)
+    name = "<stdin>" if path == "-" else _printable_path(path)
     try:
         if path != "-":
             with Path(path).open("rb") as file:
@@ -130,7 +137,7 @@ def read_file(path: str) -> Text | Problem:
         else:
             data = sys.stdin.buffer.read(MAX_BYTES + 1)
     except (OSError, ValueError) as error:
-        return _unreadable(path, error)
+        return _read_problem(path, error)
     return _decoded(name, data)
 
 
@@ -149,12 +156,12 @@ def _decoded(name: str, data: bytes) -> Text:
     return Text(name, data, fault=fault)
 
 
-def _name(path: str) -> str:
+def _printable_path(path: str) -> str:
     """Return the path as it can be printed, whatever bytes it has."""
     return os.fsencode(path).decode("utf-8", "backslashreplace")
 
 
-def _unreadable(path: str, error: OSError | ValueError) -> Problem:
+def _read_problem(path: str, error: OSError | ValueError) -> Problem:
     """Return the Problem, with a remedy, for a file or folder that cannot be opened or read."""
     match error:
         case FileNotFoundError():
@@ -165,4 +172,4 @@ def _unreadable(path: str, error: OSError | ValueError) -> Problem:
             remedy = f"it cannot be read: {reason[:1].lower()}{reason[1:]}"
         case _:
             remedy = f"it cannot be read: {error}"
-    return problem(_name(path), 0, None, remedy)
+    return problem(_printable_path(path), 0, None, remedy)

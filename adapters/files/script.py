@@ -21,8 +21,10 @@ def open_script(path: str) -> Iterator[Any]:
         FivespotError: the file cannot be read, or the script is refused.
     """
     text = read_file(path)
-    if isinstance(text, Problem) or text.fault:
-        raise FivespotError(str(text if isinstance(text, Problem) else text.fault))
+    if isinstance(text, Problem):
+        raise FivespotError(str(text))
+    if text.fault:
+        raise FivespotError(str(text.fault))
 
     def refused(line: int, error: InvalidSpec) -> FivespotError:
         return FivespotError(str(problem(text.file, line, error.value, error.remedy, error.field)))
@@ -33,9 +35,9 @@ def open_script(path: str) -> Iterator[Any]:
         if isinstance(document, Unreadable):
             raise refused(document.line, document)
         if source is not None:
-            raise refused(
-                document[1].line, InvalidSpec("", None, "a script is one list of events; remove the line ---")
-            )
+            _, second_source = document
+            remedy = "a script is one list of events; remove the line ---"
+            raise refused(second_source.line, InvalidSpec("", None, remedy))
         script, source = document
     if source is None:
         raise refused(1, InvalidSpec("", None, "the script is empty; write a list of events"))

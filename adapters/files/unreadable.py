@@ -44,23 +44,23 @@ def not_yaml(error: yaml.MarkedYAMLError, text: bytes, line: int) -> Unreadable:
     """
     context = error.context or ""
     problem = error.problem or ""
-    opened = error.context_mark.line if error.context_mark is not None else 0
+    context_row = error.context_mark.line if error.context_mark is not None else 0
     unclosed_quote = "quoted scalar" in context and "end of stream" in problem
-    at = error.problem_mark.line if error.problem_mark is not None else opened
+    fault_row = error.problem_mark.line if error.problem_mark is not None else context_row
     if unclosed_quote or "simple key" in context:
-        at = opened
-    top, excerpt = _up_to(text, at)
+        fault_row = context_row
+    excerpt_row, excerpt = _excerpt_up_to(text, fault_row)
     # A missing bracket is noticed at the end of the text, behind empty lines.
-    before = excerpt.rstrip()
-    row = before.count("\n")
-    written = before.rpartition("\n")[2].strip(" ")
-    if "{{" in written:
+    up_to_fault = excerpt.rstrip()
+    row_in_excerpt = up_to_fault.count("\n")
+    faulty_text = up_to_fault.rpartition("\n")[2].strip(" ")
+    if "{{" in faulty_text:
         remedy = "this is a template; render it first, for example with helm template"
-    elif written.startswith("\t"):
+    elif faulty_text.startswith("\t"):
         remedy = "indent with spaces; YAML does not allow tabs there"
-    elif space := re.search("(?m)(?:^ *-?|:)\xa0", before):
-        row = before.count("\n", 0, space.start())
-        written = space[0]
+    elif space := re.search("(?m)(?:^ *-?|:)\xa0", up_to_fault):
+        row_in_excerpt = up_to_fault.count("\n", 0, space.start())
+        faulty_text = space[0]
         remedy = "replace this no-break space with a plain space"
     elif unclosed_quote:
         remedy = "close the quote that opens here"
@@ -69,21 +69,23 @@ def not_yaml(error: yaml.MarkedYAMLError, text: bytes, line: int) -> Unreadable:
     elif "flow node" in context:
         remedy = "add the missing value, and close the bracket"
     elif "flow" in context:
-        remedy = f"close the bracket of line {line + opened}, or add the missing comma or colon"
+        remedy = f"close the bracket of line {line + context_row}, or add the missing comma or colon"
     elif "document start" in problem:
         remedy = "write --- on a line between two documents, and no directives (%)"
     else:
         fault = f"{context} {problem}".strip()
         remedy = f"this is not YAML: {fault}; check the indentation, or quote the text"
-    return Unreadable(line + top + row, "", written, remedy)
+    return Unreadable(line + excerpt_row + row_in_excerpt, "", faulty_text, remedy)
 
 
-def _up_to(text: bytes, row: int) -> tuple[int, str]:
+def _excerpt_up_to(text: bytes, row: int) -> tuple[int, str]:
     """Return an excerpt that ends with line `row`: the number of its first line, and its text.
 
     Only an excerpt is decoded, because the whole text may be megabytes.
     """
-    start = next((match.start() for match in islice(re.finditer(b"(?m)^", text), row, None)), len(text))
-    first = max(0, start - PIECE)
-    excerpt = text[first:start] + text[start : start + PIECE].partition(b"\n")[0]
-    return text.count(b"\n", 0, first), excerpt.decode(errors="ignore")
+    line_starts = re.finditer(b"(?m)^", text)
+    match = next(islice(line_starts, row, None), None)
+    row_start = len(text) if match is None else match.start()
+    excerpt_start = max(0, row_start - PIECE)
+    excerpt = text[excerpt_start:row_start] + text[row_start : row_start + PIECE].partition(b"\n")[0]
+    return text.count(b"\n", 0, excerpt_start), excerpt.decode(errors="ignore")

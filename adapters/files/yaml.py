@@ -63,9 +63,9 @@ class Source:
         if text := self.json_text:
             self.json_text = b""
             with suppress(Unreadable):  # JSON that is not YAML, for example with escaped surrogate pairs
-                _, found = _Document(text, self.line, _File()).read()
-                self.line = found.line
-                self.layout = found.layout
+                _, source = _Document(text, self.line, _File()).read()
+                self.line = source.line
+                self.layout = source.layout
         return self.line + row_of(self.layout, field)
 
 
@@ -93,11 +93,13 @@ def read_text(text: bytes) -> Iterator[tuple[Any, Source] | Unreadable]:
     line = 1
     file = _File()
     cuts = sorted(
-        text.index(b"\n", at.start()) + 1 for one in _BETWEEN_DOCUMENTS for at in one.finditer(text)
+        text.index(b"\n", match.start()) + 1
+        for separator in _BETWEEN_DOCUMENTS
+        for match in separator.finditer(text)
     )
     for start, end in pairwise(chain([0], cuts, [len(text)])):
         try:
-            value, source = _read(text[start:end], line, file)
+            value, source = _read_document(text[start:end], line, file)
             if value is not None:
                 yield value, source
         except Unreadable as refused:
@@ -107,25 +109,39 @@ def read_text(text: bytes) -> Iterator[tuple[Any, Source] | Unreadable]:
         line += text.count(b"\n", start, end)
 
 
-def _read(text: bytes, line: int, file: _File) -> tuple[Any, Source]:
+def _read_document(text: bytes, line: int, file: _File) -> tuple[Any, Source]:
     """Return the value of one document, None for an empty one, and its lines.
 
     JSON goes to the faster module `json` if its size allows that; all else goes to PyYAML. The document
     begins on `line`, and `file` has the limits that a file's documents share. Raise Unreadable if it is
     refused.
     """
-    if _JSON.match(text) and (values := sum(map(text.count, b",[{"))) <= _json_budget(text):
-        # PyYAML reads JSON, too: it knows the line of what `json` refuses.
-        with suppress(ValueError, RecursionError):
-            if len(text) > PIECE and not text.isascii():
-                _read_json(text.decode("latin-1"))  # It finds the same faults with a quarter of the memory.
-            value = _read_json(text.decode())
-            if values <= MAX_VALUES or not _has_huge_object(value):
-                return value, Source(line, json_text=text)
-            file.has_huge_object = True
-        if file.has_huge_object:
-            raise Unreadable(line, "", "...", _TOO_MANY)
+    if _JSON.match(text):
+        value = _try_json(text, line, file)
+        if value is not None:
+            return value, Source(line, json_text=text)
+    # PyYAML reads JSON, too: it knows the line of what `json` refuses.
     return _Document(text, line, file).read()
+
+
+def _try_json(text: bytes, line: int, file: _File) -> Any:
+    """Return the value of a JSON object; None if `json` refuses it, or if it is too large for `json`.
+
+    Raise Unreadable if an object in it has more than MAX_VALUES values.
+    """
+    estimated_values = sum(map(text.count, b",[{"))
+    if estimated_values > _json_budget(text):
+        return None
+    with suppress(ValueError, RecursionError):
+        if len(text) > PIECE and not text.isascii():
+            _read_json(text.decode("latin-1"))  # It finds the same faults with a quarter of the memory.
+        value = _read_json(text.decode())
+        if estimated_values <= MAX_VALUES or not _has_huge_object(value):
+            return value
+        file.has_huge_object = True
+    if file.has_huge_object:
+        raise Unreadable(line, "", "...", _TOO_MANY)
+    return None
 
 
 def _json_budget(text: bytes) -> int:
@@ -134,7 +150,8 @@ def _json_budget(text: bytes) -> int:
     The limit protects the memory, because `json` cannot stop half way. A List gets MAX_VALUES for each `kind`
     in it.
     """
-    return min(_MAX_JSON_VALUES, MAX_VALUES * max(1, text.count(b'"kind"') if b'"items"' in text else 1))
+    objects = text.count(b'"kind"') if b'"items"' in text else 1
+    return min(_MAX_JSON_VALUES, MAX_VALUES * max(1, objects))
 
 
 def _is_listed_object(item: Any) -> bool:
@@ -145,12 +162,13 @@ def _is_listed_object(item: Any) -> bool:
 def _has_huge_object(document: dict[str, Any]) -> bool:
     """Whether the document, or any single object in its `items`, has more than MAX_VALUES values."""
     objects = [document]
-    if isinstance(items := document.get("items"), list):
+    items = document.get("items")
+    if isinstance(items, list):
         others = [item for item in items if not _is_listed_object(item)]
         objects = [{**document, "items": others}, *filter(_is_listed_object, items)]
-    for one in objects:
-        sizes = (sum(map(len, level)) for level in _levels(one))
-        if any(total > MAX_VALUES for total in accumulate(sizes)):
+    for root in objects:
+        values_per_level = (sum(map(len, level)) for level in _levels(root))
+        if any(total > MAX_VALUES for total in accumulate(values_per_level)):
             return True
     return False
 
@@ -160,8 +178,8 @@ def _levels(document: Any) -> Iterator[list[Any]]:
     level = [document]
     while level:
         yield level
-        below = chain.from_iterable(it.values() if isinstance(it, dict) else it for it in level)
-        level = [it for it in below if isinstance(it, (dict, list))]
+        children = chain.from_iterable(node.values() if isinstance(node, dict) else node for node in level)
+        level = [node for node in children if isinstance(node, (dict, list))]
 
 
 def _read_json(text: str) -> Any:
@@ -170,20 +188,27 @@ def _read_json(text: str) -> Any:
     Raises:
         ValueError: the text is not JSON, has a key twice, nests too deep, or has half of a surrogate pair.
     """
-    value = json.loads(text, object_pairs_hook=_object, parse_float=read_float, parse_constant=int)
+    value = json.loads(
+        text, object_pairs_hook=_mapping_without_duplicates, parse_float=read_float, parse_constant=int
+    )
     if any(islice(_levels(value), MAX_DEPTH, None)):
         raise ValueError(TOO_DEEP)
     if re.search(r"\\u[dD]", text):
-        json.dumps(value, ensure_ascii=False).encode()
+        json.dumps(value, ensure_ascii=False).encode()  # This raises for half of a surrogate pair.
     return value
 
 
-def _object(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
+def _mapping_without_duplicates(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
     """Build a mapping for `json.loads`, and refuse a repeated key, which `json` would silently accept."""
     mapping = dict(pairs)
     if len(mapping) < len(pairs):
         raise ValueError("a key is repeated")
     return mapping
+
+
+def _is_merge_key(event: Any) -> bool:
+    """Whether the key `<<` of this parser event merges mappings. In quotes or from an alias, it is text."""
+    return event.__class__ is ScalarEvent and scalar("<<", event.tag, event.implicit[0]) is MERGE
 
 
 class _Document:
@@ -199,7 +224,7 @@ class _Document:
         self._text = text
         self._line = line
         self._file = file
-        self._next: Callable[[], Any] = Loader(text).get_event
+        self._next_event: Callable[[], Any] = Loader(text).get_event
         self._path: list[str | int] = []
         self._values_left = MAX_VALUES
         self._anchors: dict[str, Any] = {}
@@ -208,19 +233,20 @@ class _Document:
     def read(self) -> tuple[Any, Source]:
         """Return the document's value, None if it is empty, and its fields' lines. Raise Unreadable."""
         try:
-            self._next()  # the start of the stream
-            if isinstance(self._next(), StreamEndEvent):
+            self._next_event()  # the start of the stream
+            if isinstance(self._next_event(), StreamEndEvent):
                 return None, Source(self._line)
-            first = self._next()
-            value, layout = self._value(first, first.start_mark.line)
-            self._next()  # the end of the document
-            if not isinstance(last := self._next(), StreamEndEvent):
+            first = self._next_event()
+            value, layout = self._read_value(first, first.start_mark.line)
+            self._next_event()  # the end of the document
+            last = self._next_event()
+            if not isinstance(last, StreamEndEvent):
                 raise self._malformed(last, "found a document start")
         except yaml.MarkedYAMLError as error:
             raise not_yaml(error, self._text, self._line) from error
         return value, Source(self._line + first.start_mark.line, layout)
 
-    def _value(self, event: Any, row: int) -> tuple[Any, Layout]:
+    def _read_value(self, event: Any, row: int) -> tuple[Any, Layout]:
         """Read the YAML value that begins with a parser event. Return it, and the lines of its entries.
 
         These lines count from `row`. An alias gives a copy of its anchor's value. While an anchored value is
@@ -231,7 +257,7 @@ class _Document:
         if kind is AliasEvent:
             if anchor not in self._anchors:
                 raise self._malformed(event, "found undefined alias")
-            return self._copy(self._anchors[anchor], len(self._path), event), ()
+            return self._copy_alias(self._anchors[anchor], len(self._path), event), ()
         if anchor is not None and self._anchors.setdefault(anchor, event) is not event:
             raise self._malformed(event, "found duplicate anchor")
         layout: Layout = ()
@@ -245,71 +271,75 @@ class _Document:
         elif len(self._path) >= MAX_DEPTH:
             raise self._too_deep(event)
         else:
-            value, layout = self._mapping(row) if kind is MappingStartEvent else self._list(row)
+            value, layout = self._read_mapping(row) if kind is MappingStartEvent else self._read_list(row)
             layout = self._file.layouts.setdefault(layout, layout)
         if anchor is not None:
             self._anchors[anchor] = value
         return value, layout
 
-    def _list(self, top: int) -> tuple[list[Any], Layout]:
-        """Read a YAML sequence to its end. Return the items, and their lines counted from line `top`.
+    def _read_list(self, parent_row: int) -> tuple[list[Any], Layout]:
+        """Read a YAML sequence to its end. Return the items, and their lines counted from line `parent_row`.
 
         Each item counts against the limit of values. Each Kubernetes object in a List's `items` gives its
         count back, so that a List may have many objects.
         """
         items: list[Any] = []
         layout = []
-        of_objects = self._path == ["items"]
-        while (event := self._next()).__class__ is not SequenceEndEvent:
-            left = self._values_left
+        is_items_of_list = self._path == ["items"]
+        while (event := self._next_event()).__class__ is not SequenceEndEvent:
+            left_before_item = self._values_left
             self._values_left -= 1
-            if left <= 0:
+            if left_before_item <= 0:
                 raise self._too_many(event)
             self._path.append(len(items))
-            value, inner = self._value(event, row := event.start_mark.line)
-            layout.append((self._path.pop(), row - top, inner))
+            row = event.start_mark.line
+            value, item_layout = self._read_value(event, row)
+            layout.append((self._path.pop(), row - parent_row, item_layout))
             items.append(value)
-            if of_objects and _is_listed_object(value):
-                self._values_left = left
+            if is_items_of_list and _is_listed_object(value):
+                self._values_left = left_before_item
         return items, tuple(layout)
 
-    def _mapping(self, top: int) -> tuple[dict[str, Any], Layout]:
-        """Read a YAML mapping to its end. Return it, and the lines of its keys counted from line `top`.
+    def _read_mapping(self, parent_row: int) -> tuple[dict[str, Any], Layout]:
+        """Read a YAML mapping to its end. Return it, and the lines of its keys counted from `parent_row`.
 
         Keys become text, and `<<` merges other mappings into it. A repeated key is refused, and so is an
         entry beyond the limit of values.
         """
         mapping: dict[str, Any] = {}
         layout: dict[str, tuple[str, int, Layout]] = {}
-        while (event := self._next()).__class__ is not MappingEndEvent:
+        while (event := self._next_event()).__class__ is not MappingEndEvent:
             self._values_left -= 1
             if self._values_left < 0:
                 raise self._too_many(event)
             row = event.start_mark.line
-            key = self._value(event, row)[0] if event.__class__ in (ScalarEvent, AliasEvent) else None
+            key = None
+            if event.__class__ in (ScalarEvent, AliasEvent):
+                key, _ = self._read_value(event, row)
             if key.__class__ is not str:
                 key = self._key_text(event, key)
             self._path.append(key)
             if key in layout:
-                remedy = (
-                    f"the same key is on line {self._line + top + layout[key][1]} already; "
-                    "keep one of the two"
-                )
+                _, lines_below_parent, _ = layout[key]
+                first_line = self._line + parent_row + lines_below_parent
+                remedy = f"the same key is on line {first_line} already; keep one of the two"
                 raise self._refused(event, getattr(event, "value", key), remedy)
-            value, inner = self._value(self._next(), row)
+            value, value_layout = self._read_value(self._next_event(), row)
             self._path.pop()
-            if (
-                key == "<<"
-                and event.__class__ is ScalarEvent
-                and scalar(key, event.tag, event.implicit[0]) is MERGE
-            ):
-                for merged in reversed(value) if isinstance(value, list) else [value]:
-                    if not isinstance(merged, dict):
-                        raise self._refused(event, merged, "<< merges a mapping or a list of mappings")
-                    mapping |= merged
+            if key == "<<" and _is_merge_key(event):
+                self._merge_into(mapping, value, event)
             else:
-                mapping[key], layout[key] = value, (key, row - top, inner)
+                mapping[key] = value
+                layout[key] = (key, row - parent_row, value_layout)
         return mapping, tuple(layout.values())
+
+    def _merge_into(self, mapping: dict[str, Any], value: Any, event: Any) -> None:
+        """Add the value of `<<` to `mapping`. In a list of mappings, the earlier ones take precedence."""
+        sources = reversed(value) if isinstance(value, list) else [value]
+        for source in sources:
+            if not isinstance(source, dict):
+                raise self._refused(event, source, "<< merges a mapping or a list of mappings")
+            mapping.update(source)
 
     def _key_text(self, event: Any, key: Any) -> str:
         """Return a number or boolean key as text, because JSON has only text keys. Refuse any other key."""
@@ -317,7 +347,7 @@ class _Document:
             raise self._malformed(event, "found a key that is not text")
         return json.dumps(key)
 
-    def _copy(self, value: Any, depth: int, alias: AliasEvent) -> Any:
+    def _copy_alias(self, value: Any, depth: int, alias: AliasEvent) -> Any:
         """Return a deep copy of the value of an alias, and count it against the file's limits.
 
         The limits keep nested aliases from exhausting the memory. `depth` is the nesting level of the copy.
@@ -338,8 +368,8 @@ class _Document:
         if depth >= MAX_DEPTH:
             raise self._too_deep(alias)
         if isinstance(value, list):
-            return [self._copy(item, depth + 1, alias) for item in value]
-        return {key: self._copy(item, depth + 1, alias) for key, item in value.items()}
+            return [self._copy_alias(item, depth + 1, alias) for item in value]
+        return {key: self._copy_alias(item, depth + 1, alias) for key, item in value.items()}
 
     def _too_many(self, event: Any) -> Unreadable:
         """Return the error for an object with too many values, and mark the file so that reading stops."""
