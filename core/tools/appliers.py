@@ -63,7 +63,7 @@ def undone_by(machine: Mapping[str, Any], change: FieldChange) -> dict[str, obje
     These are the tools whose last manifest had another value for the field. The result maps each tool to that
     value. `machine` is the stored object, with its `managedFields`.
     """
-    values = {manager: it["value"] for manager, it in _applied(machine, change).items()}
+    values = {manager: written["value"] for manager, written in _last_written_values(machine, change).items()}
     if (value := value_at(last_applied(machine), *change.path)) is not None:
         by_argo = any(entry.get("manager") == _ARGO_CD for entry in edits(part(machine, "metadata")))
         values.setdefault(_ARGO_CD if by_argo else "kubectl", value)
@@ -84,25 +84,33 @@ def undo_warning(machine: Mapping[str, Any], change: FieldChange, meanwhile: str
     The text has no subject: the caller puts the machine before it. `meanwhile` is a further sentence of
     advice.
     """
-    if not (tools := undone_by(machine, change)):
-        if _may_be_drift(machine, change):
-            return (
-                f"has {change.field} from a HelmRelease of Flux. If its chart sets the field, "
-                "Flux may undo this change as drift. To make the change last, remove that line from the chart"
-            )
-        unknown = (
+    values_by_tool = undone_by(machine, change)
+    if not values_by_tool:
+        return _possible_undo_warning(machine, change)
+    manifests = " and ".join(
+        f"`{change.field}: {json.dumps(value)}` in the last manifest from {tool}"
+        for tool, value in values_by_tool.items()
+    )
+    further_advice = f". {meanwhile}" if meanwhile else ""
+    return (
+        f"has {manifests}. The next apply of that manifest will undo this change, or fail with a conflict. "
+        f"To make the change last, remove that line from the manifest{further_advice}"
+    )
+
+
+def _possible_undo_warning(machine: Mapping[str, Any], change: FieldChange) -> str:
+    """Return a warning if `managedFields` leave open whether a manifest has the field; else ""."""
+    if _may_be_drift(machine, change):
+        return (
+            f"has {change.field} from a HelmRelease of Flux. If its chart sets the field, "
+            "Flux may undo this change as drift. To make the change last, remove that line from the chart"
+        )
+    if _hides_manifest(machine, change):
+        return (
             f"has {change.field} from an edit with kubectl, which hides whether its manifest has the field. "
             "If it has, remove that line, or the next apply may undo this change"
         )
-        return unknown if _hides_manifest(machine, change) else ""
-    manifests = " and ".join(
-        f"`{change.field}: {json.dumps(value)}` in the last manifest from {tool}"
-        for tool, value in tools.items()
-    )
-    return (
-        f"has {manifests}. The next apply of that manifest will undo this change, or fail with a conflict. "
-        f"To make the change last, remove that line from the manifest{meanwhile and f'. {meanwhile}'}"
-    )
+    return ""
 
 
 def evidence_annotation(machine: Mapping[str, Any], change: FieldChange) -> dict[str, str | None]:
@@ -111,11 +119,16 @@ def evidence_annotation(machine: Mapping[str, Any], change: FieldChange) -> dict
     The result is empty if the annotation is up to date. The change takes the field from its field managers,
     so without this record the next command could not warn.
     """
-    before = _records(machine)
-    differs = value_at(machine, *change.path) != change.value
-    found = _applied(machine, change) if differs else _recorded(machine, change)
-    after = {field: record for field, record in {**before, change.field: found}.items() if record}
-    return {} if after == before else {REPLACED_VALUES: json.dumps(after) if after else None}
+    old_evidence = _evidence_by_field(machine)
+    if value_at(machine, *change.path) != change.value:
+        values = _last_written_values(machine, change)
+    else:
+        values = _replaced_values(machine, change)
+    updated = {**old_evidence, change.field: values}
+    new_evidence = {field: by_manager for field, by_manager in updated.items() if by_manager}
+    if new_evidence == old_evidence:
+        return {}
+    return {REPLACED_VALUES: json.dumps(new_evidence) if new_evidence else None}
 
 
 def applied_by_flux(machine: Mapping[str, Any]) -> bool:
@@ -132,7 +145,9 @@ def needs_ownership(machine: Mapping[str, Any], change: FieldChange) -> bool:
     That is so if only managers whose fields Flux removes own it. A patch with the same value would not make
     it ours.
     """
-    owners = [text_of(it, "manager") for it in edits(part(machine, "metadata")) if _owns(it, change)]
+    owners = [
+        text_of(entry, "manager") for entry in edits(part(machine, "metadata")) if _owns_field(entry, change)
+    ]
     return (
         applied_by_flux(machine)
         and value_at(machine, *change.path) == change.value
@@ -146,20 +161,21 @@ def _may_be_drift(machine: Mapping[str, Any], change: FieldChange) -> bool:
 
     That value may have been only the default of the field.
     """
-    written = _applied(machine, change).get(_HELM_RELEASE)
+    written = _last_written_values(machine, change).get(_HELM_RELEASE)
     return written is not None and written["value"] != change.value
 
 
 def _hides_manifest(machine: Mapping[str, Any], change: FieldChange) -> bool:
     """Whether a kubectl edit owns the field, so that `managedFields` do not show if a manifest has it."""
     edited = any(
-        _owns(entry, change) and entry.get("manager") in ("kubectl-patch", "kubectl-edit", "kubectl-annotate")
+        _owns_field(entry, change)
+        and entry.get("manager") in ("kubectl-patch", "kubectl-edit", "kubectl-annotate")
         for entry in edits(part(machine, "metadata"))
     )
-    return edited and bool(_appliers(machine)) and not _applied(machine, change)
+    return edited and bool(_appliers(machine)) and not _last_written_values(machine, change)
 
 
-def _owns(entry: Mapping[str, Any], change: FieldChange) -> bool:
+def _owns_field(entry: Mapping[str, Any], change: FieldChange) -> bool:
     """Whether this entry of `managedFields` owns the field of the change."""
     return value_at(entry, "fieldsV1", *(f"f:{key}" for key in change.path)) is not None
 
@@ -173,7 +189,7 @@ def _appliers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
     }
 
 
-def _writers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
+def _undoing_managers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
     """Return the `managedFields` entries of the tools that may undo a change, by field manager.
 
     These use server-side apply. Flux's helm-controller counts even if it writes by Update, because it
@@ -183,43 +199,44 @@ def _writers(machine: Mapping[str, Any]) -> dict[str, Mapping[str, Any]]:
     return {name: it for name, it in entries.items() if name == _HELM_RELEASE} | _appliers(machine)
 
 
-def _applied(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapping[str, Any]]:
+def _last_written_values(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapping[str, Any]]:
     """Return `value` and `time` for each field manager whose last write had the field of the change.
 
     These are the field's present owners, and those from which an earlier command of ours has taken it. Their
     next apply would restore that value.
     """
-    return _recorded(machine, change) | {
+    return _replaced_values(machine, change) | {
         manager: {"value": value_at(machine, *change.path), "time": entry.get("time")}
-        for manager, entry in _writers(machine).items()
-        if _owns(entry, change)
+        for manager, entry in _undoing_managers(machine).items()
+        if _owns_field(entry, change)
     }
 
 
-def _recorded(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapping[str, Any]]:
+def _replaced_values(machine: Mapping[str, Any], change: FieldChange) -> dict[str, Mapping[str, Any]]:
     """Return the values that earlier commands have replaced in the field, by field manager.
 
     Our patch takes the field from its managers, so we record their values in an annotation. A record is
     dropped once its manager has applied again: that manifest may have changed.
     """
-    records = part(_records(machine), change.field)
-    return {
-        manager: record
-        for manager, entry in _writers(machine).items()
-        if "value" in (record := part(records, manager)) and record.get("time") == entry.get("time")
-    }
+    records = part(_evidence_by_field(machine), change.field)
+    current: dict[str, Mapping[str, Any]] = {}
+    for manager, entry in _undoing_managers(machine).items():
+        record = part(records, manager)
+        if "value" in record and record.get("time") == entry.get("time"):
+            current[manager] = record
+    return current
 
 
-def _records(machine: Mapping[str, Any]) -> Mapping[str, Any]:
+def _evidence_by_field(machine: Mapping[str, Any]) -> Mapping[str, Any]:
     """Return the applied values that our commands have replaced, by field and then by field manager.
 
     They are JSON in an annotation of the machine. The result is empty if that is missing or malformed.
     """
     try:
-        found = json.loads(value_at(machine, "metadata", "annotations", REPLACED_VALUES))
+        evidence = json.loads(value_at(machine, "metadata", "annotations", REPLACED_VALUES))
     except (TypeError, ValueError, RecursionError):
         return {}
-    return found if isinstance(found, Mapping) else {}
+    return evidence if isinstance(evidence, Mapping) else {}
 
 
 def _is_skipped_by_flux(machine: Mapping[str, Any]) -> bool:

@@ -140,8 +140,8 @@ class Explanation:
     @property
     def node_report(self) -> str:
         """What the stored status says about the pods, cordon or taints of a plain Node; empty if nothing."""
-        found = condition(self.stored.conditions, reasons.NODE_UNDISTURBED)
-        return found.message if found is not None else ""
+        undisturbed = condition(self.stored.conditions, reasons.NODE_UNDISTURBED)
+        return undisturbed.message if undisturbed is not None else ""
 
     @property
     def agent_report(self) -> str:
@@ -149,9 +149,11 @@ class Explanation:
 
         Both fields depend on the node agent. In all other cases, this is empty.
         """
-        found = condition(self.stored.conditions, reasons.AGENT_READY)
-        matters = self.away_for is not None or self.keep_awake
-        return found.message if matters and found is not None and found.status != "True" else ""
+        agent_ready = condition(self.stored.conditions, reasons.AGENT_READY)
+        needs_agent = self.away_for is not None or self.keep_awake
+        if not needs_agent or agent_ready is None or agent_ready.status == "True":
+            return ""
+        return agent_ready.message
 
 
 @attrs.frozen(kw_only=True)
@@ -198,10 +200,13 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
     status = obs.machine.status
     meta = obs.machine.metadata
     schedule = obs.machine.intent.schedule
-    spot = status.spot_schedule
-    node = obs.machine.intent.node_name
+    last_answer = status.spot_schedule
+    node_name = obs.machine.intent.node_name
     spec = obs.machine.spec
     triggers = spec.triggers if spec is not None else ()
+    commands = spec.kill_if_commands if spec is not None else None
+    reclaim = spec.reclaim if spec is not None else None
+    hold = reclaimed(obs.machine)
     return Explanation(
         machine=meta.key,
         at=now,
@@ -209,31 +214,33 @@ def explain_observation(obs: Observation, now: datetime) -> Explanation:
         verdict=context.verdict,
         since=context.verdict.last_transition,
         steps=tuple(
-            it for it in chain(context.facts) if not node or it.decider is not Decider.CLUSTER_DELETING
+            step
+            for step in chain(context.facts)
+            if not node_name or step.decider is not Decider.CLUSTER_DELETING
         ),
         target=context.target,
-        held=spot.active if spot is not None else None,
-        held_from=spot.held_from if spot is not None else None,
+        held=last_answer.active if last_answer is not None else None,
+        held_from=last_answer.held_from if last_answer is not None else None,
         phase=Phase(status.phase) if status.phase is not None else None,
         stored=status,
-        waiting=_waiting(decide(_adopted(obs), now)),
+        waiting=_next_step_message(decide(_with_finalizer(obs), now)),
         next_transition=context.verdict.next_transition,
         notice=notice_of(context),
         rejoin=obs.machine.intent.rejoin,
-        programs=origins(spec.kill_if_commands or () if spec is not None else ()),
+        programs=origins(commands or ()),
         triggers=triggers,
         on_unlock=UNLOCK in triggers,
-        on_load=spec.reclaim.on_load if spec and spec.reclaim else None,
+        on_load=reclaim.on_load if reclaim else None,
         away_for=obs.machine.intent.away_for,
-        keep_awake=bool(spec and spec.reclaim and spec.reclaim.keep_awake),
-        wake_up=bool(spec and spec.reclaim and spec.reclaim.wake_up),
-        hold_ends=hold.ends if (hold := reclaimed(obs.machine)) is not None else "",
-        node=node,
+        keep_awake=bool(reclaim and reclaim.keep_awake),
+        wake_up=bool(reclaim and reclaim.wake_up),
+        hold_ends=hold.ends if hold is not None else "",
+        node=node_name,
         kept_until=context.facts.need.host.kept_until,
     )
 
 
-def _adopted(obs: Observation) -> Observation:
+def _with_finalizer(obs: Observation) -> Observation:
     """Return the observation with our finalizer added to the machine.
 
     Without it, the decision would only add the finalizer, and there would be nothing to explain.
@@ -245,7 +252,7 @@ def _adopted(obs: Observation) -> Observation:
     return attrs.evolve(obs, machine=attrs.evolve(obs.machine, metadata=named))
 
 
-def _waiting(decision: Decision) -> str:
+def _next_step_message(decision: Decision) -> str:
     """Return what the controller does next, as a message.
 
     The actions that begin a loan set no status message, so they are described here.
@@ -255,7 +262,9 @@ def _waiting(decision: Decision) -> str:
         if isinstance(action, ChangeNode) and action.step is NodeStep.LEND:
             return opening(action.node)
     created = [f"{it.manifest['kind']} {it.name}" for it in actions if isinstance(it, Create)]
-    return f"to be created: {', '.join(created)}" if created else decision.status.message or ""
+    if created:
+        return f"to be created: {', '.join(created)}"
+    return decision.status.message or ""
 
 
 def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -> Explanation:
@@ -275,16 +284,18 @@ def explain(fleet: Fleet, machine: str, at: datetime, *, stored: bool = False) -
     require_fleet(fleet)
     require("machine", machine, str, "a name, such as the `key` of a Machine")
     try:
-        found = one_called(fleet, machine)
+        subject = one_called(fleet, machine)
     except UnknownMachine as error:
         raise InvalidSpec("machine", machine, error.remedy) from error
-    world = _world(attrs.evolve(fleet, machines=fleet.sharing_host(found)), require_aware(at), stored=stored)
-    killer = killed_by(found.view, [each.view for each in fleet.machines])
-    explanation = _placed(world, found.key, killer, stored=stored)
-    schedule = found.view.intent.schedule
-    if schedule is None or found.provider_key not in world.providers:
+    world = _simulation_at(
+        attrs.evolve(fleet, machines=fleet.sharing_host(subject)), require_aware(at), stored=stored
+    )
+    host_killed_by = killed_by(subject.view, [each.view for each in fleet.machines])
+    explanation = _explain_in_simulation(world, subject.key, host_killed_by, stored=stored)
+    schedule = subject.view.intent.schedule
+    if schedule is None or subject.provider_key not in world.providers:
         return explanation
-    members = world.providers.members(found.view.metadata.namespace)
+    members = world.providers.members(subject.view.metadata.namespace)
     return attrs.evolve(explanation, tree=provider_tree(schedule, members, world.now))
 
 
@@ -297,10 +308,14 @@ def verdicts(fleet: Fleet, at: datetime, *, stored: bool = False) -> tuple[Expla
         TypeError: `at` is naive.
     """
     require_fleet(fleet)
-    world = _world(fleet, require_aware(at), stored=stored)
-    killed = grouped((it.view for it in fleet.machines if it.view.intent.kill_switch), lambda it: it.host)
+    world = _simulation_at(fleet, require_aware(at), stored=stored)
+    killed_by_host = grouped(
+        (it.view for it in fleet.machines if it.view.intent.kill_switch), lambda it: it.host
+    )
     return tuple(
-        _placed(world, each.key, killed_by(each.view, killed.get(each.view.host, ())), stored=stored)
+        _explain_in_simulation(
+            world, each.key, killed_by(each.view, killed_by_host.get(each.view.host, ())), stored=stored
+        )
         for each in sorted(fleet.machines, key=lambda each: each.key)
     )
 
@@ -309,27 +324,30 @@ def answers(fleet: Fleet, at: datetime) -> tuple[Answer, ...]:
     """Return each provider's answer at `at`, by namespace, name and kind. A naive `at` raises TypeError."""
     require_fleet(fleet)
     at = require_aware(at)
-    world = _world(fleet, at, stored=False)
-    found = (_answer(world, key, at) for key in world.providers)
+    world = _simulation_at(fleet, at, stored=False)
+    found = (_provider_answer(world, key, at) for key in world.providers)
     return tuple(sorted(found, key=lambda it: (it.namespace, it.name, it.kind)))
 
 
-def _answer(world: World, key: ProviderKey, at: datetime) -> Answer:
+def _provider_answer(world: World, key: ProviderKey, at: datetime) -> Answer:
     """Return what the provider `key` of a simulation says at `at`, since when, and for how many machines.
 
     If the simulation cannot compute this kind of provider, the answer comes from its stored status.
     """
-    answering = world.providers[key]
-    provider = answering.provider
-    verdict = answering.verdict
-    since = world.providers.since(key, at) if answering.logic is not None else verdict.last_transition
-    ready = condition(answering.status.conditions, reasons.READY) if answering.logic is not None else None
+    simulated = world.providers[key]
+    provider = simulated.provider
+    verdict = simulated.verdict
+    since = verdict.last_transition
+    ready = None
+    if simulated.logic is not None:
+        since = world.providers.since(key, at)
+        ready = condition(simulated.status.conditions, reasons.READY)
     return Answer(
         kind=provider.kind,
         namespace=provider.namespace,
         name=provider.name,
         at=at,
-        verdict=_begun(verdict, since),
+        verdict=_with_last_transition(verdict, since),
         decided_by=(ready.reason if ready is not None else None) or STORED,
         since=since,
         timezone=world.providers.timezone(key),
@@ -338,7 +356,7 @@ def _answer(world: World, key: ProviderKey, at: datetime) -> Answer:
     )
 
 
-def _begun(verdict: Verdict, since: datetime | None) -> Verdict:
+def _with_last_transition(verdict: Verdict, since: datetime | None) -> Verdict:
     """Return the verdict with `since` as the time of its last transition.
 
     A computed status has only the instant for which it was computed there, not the real start.
@@ -346,7 +364,7 @@ def _begun(verdict: Verdict, since: datetime | None) -> Verdict:
     return attrs.evolve(verdict, last_transition=since) if verdict.resolved else verdict
 
 
-def _world(fleet: Fleet, at: datetime, *, stored: bool) -> World:
+def _simulation_at(fleet: Fleet, at: datetime, *, stored: bool) -> World:
     """Return a simulation of the fleet at `at`, with the providers' answers computed for that instant.
 
     With `stored`, a provider that has a status keeps it.
@@ -354,61 +372,74 @@ def _world(fleet: Fleet, at: datetime, *, stored: bool) -> World:
     require_flag("stored", stored)
     world = World.of(fleet, at)
     for key in world.providers.members_first():
-        if not (stored and world.providers[key].view.status is not None):
+        keeps_stored_status = stored and world.providers[key].view.status is not None
+        if not keeps_stored_status:
             world.providers.state(key, at)
     return world
 
 
-def _placed(world: World, key: str, killer: str, *, stored: bool) -> Explanation:
+def _explain_in_simulation(world: World, key: str, host_killed_by: str, *, stored: bool) -> Explanation:
     """Explain the machine `key` of a simulation, and add what one observation cannot show.
 
-    That is the provider's time zone, the start of its answer, and the window that ends a hold. The simulated
-    Node gets an agent's heartbeat first. With `stored`, or if the controller may not touch the Node, the
-    stored message replaces the computed one. `killer` names another machine of the same host whose kill
-    switch is on; else it is empty.
+    The simulated Node gets an agent's heartbeat first. With `stored`, or if the controller may not touch the
+    Node, the stored message replaces the computed one. `host_killed_by` names another machine of the same
+    host whose kill switch is on; else it is empty.
     """
     place = world.places[key]
     rejoins_at = _advance_hold(world, key, stored=stored)
     place.fake.node = with_answer(place.fake.machine, place.fake.node, world.now)
-    obs = attrs.evolve(place.fake.observe(world.seen_by(key)), host_killed_by=killer)
-    found = explain_observation(obs, world.now)
-    found = _without_node(attrs.evolve(found, rejoins_at=rejoins_at))
-    said = place.fake.machine.status.message
-    if said and (stored or is_left_alone(place.fake.machine)):
+    obs = attrs.evolve(place.fake.observe(world.seen_by(key)), host_killed_by=host_killed_by)
+    explanation = explain_observation(obs, world.now)
+    explanation = _with_owner_caveats(attrs.evolve(explanation, rejoins_at=rejoins_at))
+    stored_message = place.fake.machine.status.message
+    if stored_message and (stored or is_left_alone(place.fake.machine)):
         # The documents have no pods or Nodes. The controller saw them when it wrote this message.
-        found = attrs.evolve(found, waiting=said)
-    answering = world.providers.get(place.provider) if place.provider is not None else None
-    if answering is None or place.provider is None:
-        return found
-    computed = answering.logic is not None and bool(answering.flips)
-    since = world.providers.since(place.provider, world.now) if computed else found.since
-    zone = world.providers.timezone(place.provider)
-    verdict = _begun(found.verdict, since) if computed else found.verdict
-    return attrs.evolve(found, verdict=verdict, since=since, computed=computed, timezone=zone)
+        explanation = attrs.evolve(explanation, waiting=stored_message)
+    if place.provider is None or place.provider not in world.providers:
+        return explanation
+    return _with_provider_times(explanation, world, place.provider)
 
 
-def _without_node(found: Explanation) -> Explanation:
+def _with_provider_times(explanation: Explanation, world: World, key: ProviderKey) -> Explanation:
+    """Add the provider's time zone and, if its answer was computed, the start of that answer."""
+    provider = world.providers[key]
+    is_computed = provider.logic is not None and bool(provider.flips)
+    since = explanation.since
+    verdict = explanation.verdict
+    if is_computed:
+        since = world.providers.since(key, world.now)
+        verdict = _with_last_transition(verdict, since)
+    timezone = world.providers.timezone(key)
+    return attrs.evolve(explanation, verdict=verdict, since=since, computed=is_computed, timezone=timezone)
+
+
+def _with_owner_caveats(explanation: Explanation) -> Explanation:
     """Correct the texts of an explanation that depend on whether the owner is away.
 
     `explain` does not read the Node, so its agent is simulated. If the stored status waits for the owner, its
     message is used: only that shows what the real agent has reported. A wanted machine with `awayFor` that is
     not lent yet gets the caveat "if the owner is away".
     """
-    said = condition(found.stored.conditions, reasons.SCHEDULED)
+    scheduled = condition(explanation.stored.conditions, reasons.SCHEDULED)
     if (
-        found.target.decider is Decider.OWNER
-        and not found.kept_until
-        and said
-        and said.reason == reasons.WAITING_FOR_OWNER
+        explanation.target.decider is Decider.OWNER
+        and not explanation.kept_until
+        and scheduled
+        and scheduled.reason == reasons.WAITING_FOR_OWNER
     ):
-        why = said.message
-        steps = (attrs.evolve(it, text=why) if it.decider is Decider.OWNER else it for it in found.steps)
-        target = attrs.evolve(found.target, why=why)
-        return attrs.evolve(found, target=target, steps=tuple(steps), waiting=why)
-    if found.away_for is not None and found.target.up and not is_lent(found.stored):
-        target = attrs.evolve(found.target, why=f"{found.target.why}, if the owner is away")
-        return attrs.evolve(found, target=target, waiting=awaits_agent(found.node, found.away_for.text))
-    return found
+        why = scheduled.message
+        steps = (
+            attrs.evolve(step, text=why) if step.decider is Decider.OWNER else step
+            for step in explanation.steps
+        )
+        target = attrs.evolve(explanation.target, why=why)
+        return attrs.evolve(explanation, target=target, steps=tuple(steps), waiting=why)
+    if explanation.away_for is not None and explanation.target.up and not is_lent(explanation.stored):
+        target = attrs.evolve(explanation.target, why=f"{explanation.target.why}, if the owner is away")
+        return attrs.evolve(
+            explanation, target=target, waiting=awaits_agent(explanation.node, explanation.away_for.text)
+        )
+    return explanation
 
 
 def _advance_hold(world: World, key: str, *, stored: bool) -> datetime | None:
@@ -426,8 +457,8 @@ def _advance_hold(world: World, key: str, *, stored: bool) -> datetime | None:
         return None
     if provider is None or provider not in world.providers:
         return None
-    since = None if stored else hold.inactive_since or hold.observed_at
-    opens = next_window(world.providers, provider, since or world.now)
+    search_from = world.now if stored else (hold.inactive_since or hold.observed_at or world.now)
+    opens = next_window(world.providers, provider, search_from)
     if opens is None or opens > world.now:
         return opens
     annotations = {name: text for name, text in machine.metadata.annotations.items() if name != RECLAIM_HOLD}

@@ -33,11 +33,11 @@ from fivespot.core.tools.switches import idle_switches
 from fivespot.core.values import detached, short_repr
 
 DEFAULT_NAMESPACE = "default"
-_OURS: Final = (MACHINE_GROUP, PROVIDER_GROUP)
+_OUR_GROUPS: Final = (MACHINE_GROUP, PROVIDER_GROUP)
 _OUR_KINDS: Final = frozenset(kind.name for kind in KINDS)
 _PHASES: Final = tuple(phase.value for phase in Phase)
 _A_NAME: Final = "the name of a machine"
-_NAMED: Final = 10
+_MAX_NAMES: Final = 10
 """Machines that a message names at most."""
 
 
@@ -71,10 +71,10 @@ class Origin:
             return self.problem("", InvalidSpec(place, value, remedy))
         if not place:
             return Document(value, self)
-        return Document(value, Origin(file=self.file, line_of=partial(_line_below, self.line_of, place)))
+        return Document(value, Origin(file=self.file, line_of=partial(_line_in_item, self.line_of, place)))
 
 
-def _line_below(line_of: Callable[[str], int], place: str, field: str) -> int:
+def _line_in_item(line_of: Callable[[str], int], place: str, field: str) -> int:
     """Return the line in the file of a field of the List item at `place`, such as `items[0]`."""
     return line_of(f"{place}.{field}".strip("."))
 
@@ -127,9 +127,9 @@ class Problem:
 
     def __str__(self) -> str:
         # The value of an unreadable file is its path, which the line already begins with.
-        nothing = self.value is None or self.value == self.file
-        said = self.remedy if nothing else f"{shown(self.value)} is refused: {self.remedy}"
-        return located(self.file, self.line, self.object, self.field, said)
+        omits_value = self.value is None or self.value == self.file
+        text = self.remedy if omits_value else f"{shown(self.value)} is refused: {self.remedy}"
+        return located(self.file, self.line, self.object, self.field, text)
 
 
 @attrs.frozen(kw_only=True)
@@ -193,9 +193,9 @@ class Machine:
     def _reports_pause(self) -> bool:
         """Whether the status says that another object pauses the machine."""
         ready = condition(self.view.status.conditions, reasons.READY)
-        return ready is not None and ready.reason == reasons.PAUSED and not self._has_annotation()
+        return ready is not None and ready.reason == reasons.PAUSED and not self._has_pause_annotation()
 
-    def _has_annotation(self) -> bool:
+    def _has_pause_annotation(self) -> bool:
         """Whether the ScheduledMachine itself has Cluster API's pause annotation."""
         return PAUSED in self.view.metadata.annotations
 
@@ -208,21 +208,26 @@ class Machine:
         """
         require("pauses", pauses, Pauses, "a Pauses")
         namespace = self.view.metadata.namespace
-        lent = self.view.status.machine_ref
+        machine_ref = self.view.status.machine_ref
         cluster = pauses.clusters.get((namespace, self.view.intent.cluster_name))
-        paused = lent is not None and pauses.machines.get((namespace, lent.name), self.machine_paused)
-        if paused is None and cluster is not None:
-            paused = self._reports_pause() and not cluster.paused
-        if cluster is None and (lent is None or paused is self.machine_paused):
-            return self
-        cluster = cluster or (ClusterView() if self.machine_paused else self.cluster)
-        cluster = attrs.evolve(cluster or ClusterView(), paused=True) if paused else cluster
-        return attrs.evolve(self, cluster=cluster, machine_paused=paused)
+        machine_paused: bool | None = False
+        if machine_ref is not None:
+            machine_paused = pauses.machines.get((namespace, machine_ref.name), self.machine_paused)
+        if cluster is None:
+            if machine_ref is None or machine_paused is self.machine_paused:
+                return self
+            # A pause that came from the Machine says nothing about the Cluster.
+            cluster = ClusterView() if self.machine_paused else self.cluster
+        elif machine_paused is None:
+            machine_paused = self._reports_pause() and not cluster.paused
+        if machine_paused:
+            cluster = attrs.evolve(cluster or ClusterView(), paused=True)
+        return attrs.evolve(self, cluster=cluster, machine_paused=machine_paused)
 
     @property
     def paused_by(self) -> str:
         """What pauses the machine, for a message; empty if nothing is known to."""
-        if self._has_annotation():
+        if self._has_pause_annotation():
             return f"the annotation {PAUSED} on the ScheduledMachine"
         of_machine = f"the annotation {PAUSED} on its Machine"
         if self.machine_paused:
@@ -259,7 +264,8 @@ class Machine:
 
         The namespace is empty for a Node of the controller's own cluster, since all namespaces share those.
         """
-        return "" if self.view.intent.in_own_cluster else self.view.metadata.namespace, self.view.host
+        namespace = "" if self.view.intent.in_own_cluster else self.view.metadata.namespace
+        return namespace, self.view.host
 
     @property
     def provider_key(self) -> tuple[str, str, str] | None:
@@ -324,12 +330,12 @@ class Fleet:
         Raises:
             InvalidSpec: no machine has one of the names.
         """
-        wanted = {name: self.called(name) for name in one_or_many("names", names, str, _A_NAME)}
-        for name, found in wanted.items():
-            if not found:
+        machines_by_name = {name: self.called(name) for name in one_or_many("names", names, str, _A_NAME)}
+        for name, matches in machines_by_name.items():
+            if not matches:
                 raise InvalidSpec("machine", name, self.suggest_names(name))
-        kept = {machine.key for found in wanted.values() for machine in found}
-        return attrs.evolve(self, machines=tuple(m for m in self.machines if m.key in kept))
+        kept_keys = {machine.key for matches in machines_by_name.values() for machine in matches}
+        return attrs.evolve(self, machines=tuple(m for m in self.machines if m.key in kept_keys))
 
     def called(self, name: str) -> tuple[Machine, ...]:
         """Return the machines with this name: NAME in any namespace, or NAMESPACE/NAME."""
@@ -354,7 +360,7 @@ class Fleet:
         near = difflib.get_close_matches(name, [*known, *(key.partition("/")[2] for key in known)], n=1)
         if near:
             return f"no machine is called so; did you mean {near[0]}?"
-        return f"no machine is called so; there are {listed(known, _NAMED) or 'none'}"
+        return f"no machine is called so; there are {listed(known, _MAX_NAMES) or 'none'}"
 
     whom_else = suggest_names
     """Deprecated name of `suggest_names`."""
@@ -365,10 +371,12 @@ def require_fleet(fleet: object) -> None:
     require("fleet", fleet, Fleet, "a Fleet, as `load` and `Fleet.from_documents` return it")
 
 
-def _defines_ours(body: Mapping[str, Any], kind: str) -> bool:
+def _is_our_crd(body: Mapping[str, Any], kind: str) -> bool:
     """Return whether the document is a CustomResourceDefinition in one of our groups."""
     spec = body.get("spec")
-    return kind == "CustomResourceDefinition" and isinstance(spec, Mapping) and spec.get("group") in _OURS
+    return (
+        kind == "CustomResourceDefinition" and isinstance(spec, Mapping) and spec.get("group") in _OUR_GROUPS
+    )
 
 
 @attrs.define(kw_only=True)
@@ -386,12 +394,13 @@ class _Reader:
     def read(self, document: Document) -> None:
         """Validate a document, or each item of a List, and add it to the fleet or to its problems."""
         for value, place in unlisted(document.body):
-            if isinstance(found := document.origin.document(value, place), Problem):
-                self.problems.append(found)
+            item = document.origin.document(value, place)
+            if isinstance(item, Problem):
+                self.problems.append(item)
             else:
-                self._add(found)
+                self._add_object(item)
 
-    def _add(self, document: Document) -> None:
+    def _add_object(self, document: Document) -> None:
         """Validate one object as admission would, and collect it as a machine, a provider or a problem.
 
         An object of another API group is only counted as skipped. If it is a Cluster or a Machine of Cluster
@@ -409,15 +418,15 @@ class _Reader:
             self._refuse(document, InvalidSpec("items", body["items"], "write a list of objects"))
             return
         group = group_of(api_version)
-        if group not in _OURS and kind not in _OUR_KINDS:
+        if group not in _OUR_GROUPS and kind not in _OUR_KINDS:
             # CRDs of our groups are often kept beside the objects. They are not reported as skipped.
-            if not _defines_ours(body, kind):
+            if not _is_our_crd(body, kind):
                 self.skipped[kind] += 1
             if group == CAPI_GROUP:
                 self.pauses.add(kind, body, DEFAULT_NAMESPACE)
             return
-        strange = group == PROVIDER_GROUP and kind_of(api_version, kind) is None
-        errors = problems_of_stranger(body) if strange else problems_of_document(body, self.allowed)
+        is_third_party = group == PROVIDER_GROUP and kind_of(api_version, kind) is None
+        errors = problems_of_stranger(body) if is_third_party else problems_of_document(body, self.allowed)
         if errors:
             self._refuse(document, *errors)
         else:
@@ -434,24 +443,17 @@ class _Reader:
         meta = document.body["metadata"]
         namespace = meta.get("namespace") or DEFAULT_NAMESPACE
         name = meta["name"]
-        if (before := self.seen.get((kind, namespace, name))) is not None:
-            where = (
-                f"{before.file}:{before.line_of('metadata.name')}" if before.file else "an earlier document"
-            )
+        earlier = self.seen.get((kind, namespace, name))
+        if earlier is not None:
+            where = "an earlier document"
+            if earlier.file:
+                where = f"{earlier.file}:{earlier.line_of('metadata.name')}"
             remedy = f"{where} already defines this object; rename one of the two, or leave one out"
             self._refuse(document, InvalidSpec("metadata.name", name, remedy))
             return
         self.seen[kind, namespace, name] = origin
         if kind == SCHEDULED_MACHINE.name:
-            placed = {**body, "metadata": {**meta, "namespace": namespace}}
-            if (status := body.get("status")) and status.get("phase") not in _PHASES:
-                # Like every other invalid field of status, it counts as absent.
-                placed["status"] = {**status, "phase": None}
-            try:
-                view = read_machine(placed, kind=scheduled_machine(self.allowed), admitted=True)
-                self.machines.append(Machine(view=view, origin=origin, idle_switches=idle_switches(body)))
-            except InvalidSpec as error:
-                self._refuse(document, error)
+            self._add_machine(document, namespace)
             return
         self.providers.append(
             Provider(
@@ -463,6 +465,21 @@ class _Reader:
                 origin=origin,
             )
         )
+
+    def _add_machine(self, document: Document, namespace: str) -> None:
+        """Decode a ScheduledMachine and collect it, or record why it cannot be decoded."""
+        body = document.body
+        normalized = {**body, "metadata": {**body["metadata"], "namespace": namespace}}
+        status = body.get("status")
+        if status and status.get("phase") not in _PHASES:
+            # Like every other invalid field of status, it counts as absent.
+            normalized["status"] = {**status, "phase": None}
+        try:
+            view = read_machine(normalized, kind=scheduled_machine(self.allowed), admitted=True)
+            machine = Machine(view=view, origin=document.origin, idle_switches=idle_switches(body))
+            self.machines.append(machine)
+        except InvalidSpec as error:
+            self._refuse(document, error)
 
     def _refuse(self, document: Document, *errors: InvalidSpec) -> None:
         """Record each error as a problem of the document, with its file and line."""

@@ -16,7 +16,6 @@ from fivespot.core.instant import format_instant, require_aware
 from fivespot.core.text import listed, natural_order
 from fivespot.core.tools.doctor.checks import CheckLevel, CheckResult
 from fivespot.core.tools.fleet import Fleet
-from fivespot.core.tools.remarks import grouped
 from fivespot.core.values import short_repr
 
 Cell: TypeAlias = str | float | datetime
@@ -103,15 +102,17 @@ def history_of(machine: MachineView, at: datetime | None, outage: Unseen | None 
     if record is None or at is None or not is_sound(record):
         return MachineHistory(machine=meta.key, labels=meta.labels)
     now = at.replace(microsecond=0)
-    whole = with_stretches(record, stretches_since(record, machine.status.conditions, now, outage))
-    last = whole.windows[-1] if whole.windows else None
-    goes_on = last is not None and last.end == whole.counted_until and not last.unwatched
+    up_to_now = with_stretches(record, stretches_since(record, machine.status.conditions, now, outage))
+    last_window = up_to_now.windows[-1] if up_to_now.windows else None
+    reaches_now = (
+        last_window is not None and last_window.end == up_to_now.counted_until and not last_window.unwatched
+    )
     return MachineHistory(
         machine=meta.key,
         labels=meta.labels,
-        windows=whole.windows,
-        months=whole.months,
-        is_open=goes_on and state_of(record).is_offered,
+        windows=up_to_now.windows,
+        months=up_to_now.months,
+        is_open=reaches_now and state_of(record).is_offered,
     )
 
 
@@ -164,20 +165,23 @@ def lost_windows(machines: Iterable[MachineView], now: datetime) -> Iterator[Che
 
     Machines whose window is still open are skipped: their conditions name the present fault.
     """
-    lost = []
+    keys_by_reason: dict[str, list[str]] = {}
     for machine in machines:
         record = machine.status.record
-        if record is None or not record.windows or not is_lost(last := record.windows[-1]):
+        if record is None or not record.windows:
             continue
-        if is_sound(record) and not state_of(record).is_offered and now - last.end < _RECENT:
-            lost.append((fault_reasons(last)[0], machine.metadata.key))
-    for reason, found in grouped(lost, lambda each: each[0]).items():
-        keys = tuple(key for _, key in found)
+        last_window = record.windows[-1]
+        if not is_lost(last_window) or not is_sound(record):
+            continue
+        if not state_of(record).is_offered and now - last_window.end < _RECENT:
+            main_reason = fault_reasons(last_window)[0]
+            keys_by_reason.setdefault(main_reason, []).append(machine.metadata.key)
+    for reason, keys in keys_by_reason.items():
         row = reasons.row_of(reason)
         whose = "its" if len(keys) == 1 else "their"
         message = f"{listed(keys)} lost {whose} last window to {reason}: {row.meaning}"
         yield CheckResult(
-            CheckLevel.WARNING, "Last window", message, "for the hours, run: 5spot history -A", keys
+            CheckLevel.WARNING, "Last window", message, "for the hours, run: 5spot history -A", tuple(keys)
         )
 
 

@@ -43,4 +43,8 @@ def _group_flags(allowed: AllowedGroups) -> list[str]:
         ("--bootstrap-group", allowed.bootstrap, DEFAULT_GROUPS.bootstrap),
         ("--infrastructure-group", allowed.infrastructure, DEFAULT_GROUPS.infrastructure),
     )
-    return [f"{flag}={group}" for flag, groups, default in options if groups != default for group in groups]
+    flags: list[str] = []
+    for flag, groups, default_groups in options:
+        if groups != default_groups:
+            flags += [f"{flag}={group}" for group in groups]
+    return flags

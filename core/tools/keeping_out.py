@@ -31,4 +31,7 @@ def lasting_way_out(machine: Mapping[str, Any], name: str) -> str:
         f"`5spot override {name} off` keeps the host out": override_change(Override(active=False)),
         f"`5spot kill-switch {name}` keeps the host out, without a drain": kill_switch_change(on=True),
     }
-    return next((f"Until then, {way}" for way, change in ways.items() if not undone_by(machine, change)), "")
+    for advice, change in ways.items():
+        if not undone_by(machine, change):
+            return f"Until then, {advice}"
+    return ""

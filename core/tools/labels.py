@@ -11,7 +11,7 @@ from fivespot.core.errors import InvalidSpec
 _KEY: Final = r"[A-Za-z0-9](?:[A-Za-z0-9._/-]*[A-Za-z0-9])?"
 _SET: Final = re.compile(rf"({_KEY})\s+(in|notin)\s*\(([^()]*)\)")
 _EQUAL: Final = re.compile(rf"({_KEY})\s*(==|=|!=)\s*([A-Za-z0-9._-]*)")
-_THERE: Final = re.compile(rf"(!?)\s*({_KEY})")
+_EXISTS: Final = re.compile(rf"(!?)\s*({_KEY})")
 
 
 @attrs.frozen
@@ -28,23 +28,25 @@ class Requirement:
 
     def holds(self, labels: Mapping[str, str]) -> bool:
         """Return whether these labels meet the requirement."""
-        return (
-            self.key in labels and (self.values is None or labels[self.key] in self.values)
-        ) != self.negated
+        matches = self.key in labels and (self.values is None or labels[self.key] in self.values)
+        return not matches if self.negated else matches
 
 
 def parse_selector(text: str) -> list[Requirement]:
     """Return the requirements of a selector. Raise InvalidSpec if one is malformed, or the text is empty."""
     # Do not split at the commas inside parentheses.
-    return [_requirement(part.strip()) for part in re.split(r",(?![^(]*\))", text)]
+    return [_parse_requirement(part.strip()) for part in re.split(r",(?![^(]*\))", text)]
 
 
-def _requirement(text: str) -> Requirement:
+def _parse_requirement(text: str) -> Requirement:
     """Parse one part of a label selector, such as `floor=2`, `!spare` or `row in (a, b)`."""
     if match := _SET.fullmatch(text):
-        return Requirement(match[1], [value.strip() for value in match[3].split(",")], match[2] == "notin")
+        key, operator, values = match.groups()
+        return Requirement(key, [value.strip() for value in values.split(",")], negated=operator == "notin")
     if match := _EQUAL.fullmatch(text):
-        return Requirement(match[1], [match[3]], match[2] == "!=")
-    if match := _THERE.fullmatch(text):
-        return Requirement(match[2], None, bool(match[1]))
+        key, operator, value = match.groups()
+        return Requirement(key, [value], negated=operator == "!=")
+    if match := _EXISTS.fullmatch(text):
+        negation, key = match.groups()
+        return Requirement(key, None, negated=bool(negation))
     raise InvalidSpec("", text, "write a label selector such as floor=2, team!=rates or 'row in (a,b)'")

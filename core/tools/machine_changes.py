@@ -58,13 +58,14 @@ def override_patch(
     patch: dict[str, Any] = {"metadata": {"annotations": {OVERRIDE: value}}}
     if schedule is not None:
         patch["spec"] = {"schedule": encode(schedule)}
-    return patch, schedule is not None or machine.metadata.annotations.get(OVERRIDE) != value
+    changes_machine = schedule is not None or machine.metadata.annotations.get(OVERRIDE) != value
+    return patch, changes_machine
 
 
 def current_override(machine: MachineView, now: datetime) -> Override | None:
     """Return the override that is in effect; None if there is none, or it is invalid or has ended."""
-    found = override_of(machine.metadata.annotations)
-    return found if isinstance(found, Override) and found.applies(now) else None
+    override = override_of(machine.metadata.annotations)
+    return override if isinstance(override, Override) and override.applies(now) else None
 
 
 def shortens_off(old: Override, new: Override | None) -> bool:
@@ -91,9 +92,11 @@ def has_pods_while_closed(machine: MachineView) -> bool:
 
     A reclaim request then only ends these pods, and starts no hold.
     """
-    found = condition(machine.status.conditions, reasons.NODE_UNDISTURBED)
+    undisturbed = condition(machine.status.conditions, reasons.NODE_UNDISTURBED)
     return (
-        machine.intent.reclaim_enabled and found is not None and found.reason == reasons.PODS_ON_CLOSED_NODE
+        machine.intent.reclaim_enabled
+        and undisturbed is not None
+        and undisturbed.reason == reasons.PODS_ON_CLOSED_NODE
     )
 
 
@@ -109,17 +112,17 @@ def node_for_request(machine: MachineView) -> tuple[str, str]:
     ready = condition(machine.status.conditions, reasons.READY)
     if not node:
         return node_to_ask(machine)
-    keep = f"to keep Node {node} closed: 5spot override {meta.key} off"
+    keep_closed_advice = f"to keep Node {node} closed: 5spot override {meta.key} off"
     if ready is not None and ready.reason in LEFT_ALONE:
         problem = f"cannot close its Node: {ready.message}"
     elif (reclaim := reclaimed(machine)) is not None:
         problem = f"is reclaimed already: {reclaim.reason}"
         if returns_by_itself(machine):
-            problem += f"; this ends {reclaim.ends or 'by itself'}; {keep}"
-    elif has_pods_while_closed(machine) and (last := machine.status.last_node) is not None:
-        return last.name, last.uid
+            problem += f"; this ends {reclaim.ends or 'by itself'}; {keep_closed_advice}"
+    elif has_pods_while_closed(machine) and machine.status.last_node is not None:
+        return machine.status.last_node.name, machine.status.last_node.uid
     elif machine.status.node_ref is None:
-        problem = f"is not lent, so there is nothing to take back; {keep}"
+        problem = f"is not lent, so there is nothing to take back; {keep_closed_advice}"
     else:
         return node_to_ask(machine)
     raise FivespotError(f"sm/{meta.name} in namespace {meta.namespace} {problem}")
@@ -133,7 +136,7 @@ def plain_node(machine: Mapping[str, Any]) -> str:
 def secret_of(machine: Mapping[str, Any]) -> str:
     """Return `namespace/name` of `spec.kubeconfigSecretRef`; empty without it."""
     name = text_of(part(part(machine, "spec"), "kubeconfigSecretRef"), "name")
-    return name and f"{machine['metadata']['namespace']}/{name}"
+    return f"{machine['metadata']['namespace']}/{name}" if name else ""
 
 
 def closed_node_notes(
@@ -144,33 +147,36 @@ def closed_node_notes(
     `seen` has the Nodes of the controller's cluster after the deletion. If it is None, the machines'
     statuses are used instead.
     """
-    closed: dict[str, set[str]] = {}
-    opened: set[str] = set()
-    keys = set(map(name_of, machines))
+    closed_by_secret: dict[str, set[str]] = {}
+    left_open: set[str] = set()
+    deleted_keys = set(map(name_of, machines))
     for machine in filter(plain_node, machines):
         name = plain_node(machine)
         secret = secret_of(machine)
         if seen is None or secret:
-            if _closes(machine):
-                closed.setdefault(secret, set()).add(name)
+            if _will_close_node(machine):
+                closed_by_secret.setdefault(secret, set()).add(name)
         # Skip a Node that another machine lends.
-        elif name in seen and seen[name].annotations.get(CLAIMED_BY) in {None, *keys}:
-            (closed.setdefault("", set()) if is_closed(seen[name]) else opened).add(name)
-    notes = [
-        f"5-Spot leaves these Nodes{f' of the cluster in Secret {secret}' if secret else ''} closed. "
-        f"To open them for good:\n  {open_command(sorted(names))}"
-        for secret, names in sorted(closed.items())
-    ]
-    if opened:
+        elif name in seen and seen[name].annotations.get(CLAIMED_BY) in {None, *deleted_keys}:
+            if is_closed(seen[name]):
+                closed_by_secret.setdefault("", set()).add(name)
+            else:
+                left_open.add(name)
+    notes = []
+    for secret, names in sorted(closed_by_secret.items()):
+        where = f" of the cluster in Secret {secret}" if secret else ""
+        command = open_command(sorted(names))
+        notes.append(f"5-Spot leaves these Nodes{where} closed. To open them for good:\n  {command}")
+    if left_open:
         notes.append(
             "These Nodes are NOT closed: they had no consent, or no controller has seen their machines. "
             "Their pods keep running. To keep new pods off:\n"
-            f"  {close_command(sorted(opened))}"
+            f"  {close_command(sorted(left_open))}"
         )
     return notes
 
 
-def _closes(machine: Mapping[str, Any]) -> bool:
+def _will_close_node(machine: Mapping[str, Any]) -> bool:
     """Whether the controller will close the Node of a `spec.node` machine before it removes the finalizer."""
     reason = condition_in(part(machine, "status"), reasons.READY).get("reason")
     return FINALIZER in (machine["metadata"].get("finalizers") or ()) and reason not in LEFT_ALONE
@@ -206,25 +212,35 @@ def left_on_nodes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
 
     They remove the taints, cordons and labels that otherwise only the controller would remove.
     """
-    commands: dict[str, dict[str, list[str]]] = {}
+    by_cluster: dict[str, dict[str, list[str]]] = {}
     for machine in filter(kinds_that_stay, machines):
         status = part(machine, "status")
         cluster = f"{machine['metadata']['namespace']}/{text_of(part(machine, 'spec'), 'clusterName')}"
-        taints = {text_of(it, "key") for it in entries(status, "appliedNodeTaints")}
-        steps = [
-            f"taint node NODES {key}-"
-            for key in removed_by(NodeStep.LEAVE, KeyLocation.TAINT)
-            if key in taints
-        ]
-        steps += ["uncordon NODES"] if part(status, "shutdown").get("cordoned") else []
         if node := text_of(part(status, "nodeRef"), "name"):
-            for step in (*steps, f"label node NODES {'- '.join(NOT_LENT)}-"):
-                commands.setdefault(cluster, {}).setdefault(step, []).append(node)
-    return [
-        f"these marks may stay on the Nodes of Cluster {cluster}; after the uninstall, run there:"
-        + "".join(f"\n  kubectl {step.replace('NODES', shlex.join(nodes))}" for step, nodes in found.items())
-        for cluster, found in commands.items()
+            nodes_by_command = by_cluster.setdefault(cluster, {})
+            for command in _cleanup_commands(status):
+                nodes_by_command.setdefault(command, []).append(node)
+    notes = []
+    for cluster, nodes_by_command in by_cluster.items():
+        note = f"these marks may stay on the Nodes of Cluster {cluster}; after the uninstall, run there:"
+        for command, nodes in nodes_by_command.items():
+            note += f"\n  kubectl {command.replace('NODES', shlex.join(nodes))}"
+        notes.append(note)
+    return notes
+
+
+def _cleanup_commands(status: Mapping[str, Any]) -> list[str]:
+    """Return the kubectl commands that clean a machine's Node, with the placeholder NODES for its name."""
+    applied_keys = {text_of(taint, "key") for taint in entries(status, "appliedNodeTaints")}
+    commands = [
+        f"taint node NODES {key}-"
+        for key in removed_by(NodeStep.LEAVE, KeyLocation.TAINT)
+        if key in applied_keys
     ]
+    if part(status, "shutdown").get("cordoned"):
+        commands.append("uncordon NODES")
+    commands.append(f"label node NODES {'- '.join(NOT_LENT)}-")
+    return commands
 
 
 def finalizer_patch(machine: Mapping[str, Any]) -> dict[str, Any] | None:
@@ -245,8 +261,8 @@ def node_warning(machine: Mapping[str, Any]) -> str:
 
     The condition that reports the problem is deleted with the machine.
     """
-    found = condition_in(part(machine, "status"), reasons.NODE_UNDISTURBED)
-    return text_of(found, "message") if text_of(found, "reason") in _OUTLASTING else ""
+    undisturbed = condition_in(part(machine, "status"), reasons.NODE_UNDISTURBED)
+    return text_of(undisturbed, "message") if text_of(undisturbed, "reason") in _OUTLASTING else ""
 
 
 def reset_warning(machine: Mapping[str, Any]) -> str:
@@ -259,7 +275,8 @@ def reset_warning(machine: Mapping[str, Any]) -> str:
     spec = part(machine, "spec")
     status = part(machine, "status")
     kind = text_of(part(spec, "bootstrapSpec"), "kind")
-    reset, ready = (condition_in(status, each) for each in (reasons.HOST_RESET, reasons.READY))
+    reset = condition_in(status, reasons.HOST_RESET)
+    ready = condition_in(status, reasons.READY)
     if reset.get("status") == "False":
         return messages.reset_missed(text_of(reset, "message") or "the host has missed its reset", kind)
     if not status.get("machineRef"):
@@ -276,17 +293,18 @@ def what_stays(machine: Mapping[str, Any], *, open_nodes: bool = False) -> str:
     `open_nodes` is the option `--open-nodes`, which opens the plain Nodes of this cluster after their drain.
     """
     if name := plain_node(machine):
+        is_drained = _will_close_node(machine)
         if open_nodes and not secret_of(machine):
-            return f"Node {name}" + (", drained and then opened" if _closes(machine) else "")
-        return f"Node {name}, " + ("drained and closed" if _closes(machine) else "as it is, and maybe open")
+            return f"Node {name}, drained and then opened" if is_drained else f"Node {name}"
+        return f"Node {name}, drained and closed" if is_drained else f"Node {name}, as it is, and maybe open"
     status = machine.get("status") or {}
-    capi = status.get("machineRef")
-    node = status.get("nodeRef")
+    machine_ref = status.get("machineRef")
+    node_ref = status.get("nodeRef")
     if machine["metadata"].get("deletionTimestamp"):
         return "nothing, unless its earlier deletion had --cascade=orphan"
-    if not capi:
+    if not machine_ref:
         return "nothing: it is not in a cluster"
-    return f"Machine {capi['name']}" + (f" with Node {node['name']}" if node else "")
+    return f"Machine {machine_ref['name']}" + (f" with Node {node_ref['name']}" if node_ref else "")
 
 
 def returns_by_itself(machine: MachineView) -> bool:

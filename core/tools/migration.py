@@ -31,8 +31,8 @@ def migrate(documents: Iterable[Document]) -> Iterator[Document]:
     for document in documents:
         body = document.body
         if _has_own_schedule(body):
-            yield from _split(body, document.origin)
-        elif _is_old(body):
+            yield from _split_off_schedule(body, document.origin)
+        elif _is_v1alpha1_machine(body):
             # The machine refers to a schedule already, so only its version is old.
             yield Document({**body, "apiVersion": MACHINE_API_VERSION}, document.origin)
         else:
@@ -44,7 +44,6 @@ def loss_warning(body: Mapping[str, Any]) -> str:
 
     Fields that the API server or the controller writes again are no loss.
     """
-    metadata = part(body, "metadata")
     spec = part(body, "spec")
     lost = []
     remedy = "check the output before you apply it"
@@ -52,25 +51,31 @@ def loss_warning(body: Mapping[str, Any]) -> str:
         lost = [f"spec.{key}" for key in CREDENTIAL_FIELDS if spec.get(key)]
         remedy = "give the provider the flags below"
     elif _has_own_schedule(body):
-        lost = [key for key in body if key not in _OF_AN_OBJECT]
-        lost += (
-            f"metadata.{key}"
-            for key, value in metadata.items()
-            if key not in (*_OF_A_MANIFEST, *_OF_THE_SERVER) and value not in (None, [], [FINALIZER])
-        )
-        enabled = part(spec, "schedule").get("enabled", True)
-        if enabled is not True and spec.get("enabled", enabled) != enabled:
-            lost.append("spec.enabled (spec.schedule.enabled replaces it)")
+        lost = _fields_lost_in_split(body)
     return f"{object_label(body)} loses {', '.join(lost)}; {remedy}" if lost else ""
 
 
-def _is_old(body: Mapping[str, Any]) -> bool:
+def _fields_lost_in_split(body: Mapping[str, Any]) -> list[str]:
+    """Return the fields of an old machine that neither the new machine nor its schedule gets."""
+    lost = [key for key in body if key not in _OF_AN_OBJECT]
+    for key, value in part(body, "metadata").items():
+        is_kept_or_rewritten = key in (*_OF_A_MANIFEST, *_OF_THE_SERVER)
+        if not is_kept_or_rewritten and value not in (None, [], [FINALIZER]):
+            lost.append(f"metadata.{key}")
+    spec = part(body, "spec")
+    schedule_enabled = part(spec, "schedule").get("enabled", True)
+    if schedule_enabled is not True and spec.get("enabled", schedule_enabled) != schedule_enabled:
+        lost.append("spec.enabled (spec.schedule.enabled replaces it)")
+    return lost
+
+
+def _is_v1alpha1_machine(body: Mapping[str, Any]) -> bool:
     return (body.get("apiVersion"), body.get("kind")) == (OLD_API_VERSION, MACHINE_KIND)
 
 
 def _has_own_schedule(body: Mapping[str, Any]) -> bool:
     """Whether this is a machine of `v1alpha1` with its hours inline, and so must be split in two objects."""
-    return _is_old(body) and "kind" not in part(part(body, "spec"), "schedule")
+    return _is_v1alpha1_machine(body) and "kind" not in part(part(body, "spec"), "schedule")
 
 
 def _is_prometheus(body: Mapping[str, Any]) -> bool:
@@ -93,7 +98,7 @@ def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str
     return {**body, "spec": spec}, note
 
 
-def _split(body: Mapping[str, Any], origin: Origin) -> Iterator[Document]:
+def _split_off_schedule(body: Mapping[str, Any], origin: Origin) -> Iterator[Document]:
     """Yield a TimeBasedSpotSchedule with an old machine's inline hours, then the machine that refers to it.
 
     Both keep the origin of the old manifest, so that errors name its lines.
@@ -111,7 +116,7 @@ def _split(body: Mapping[str, Any], origin: Origin) -> Iterator[Document]:
         "metadata": place,
         "spec": window,
     }
-    yield Document(schedule, _below(origin, "spec", "spec.schedule"))
+    yield Document(schedule, _origin_after_move(origin, "spec", "spec.schedule"))
     reference = {"apiVersion": TIME_BASED.api_version, "kind": TIME_BASED.name, "name": name}
     machine = {
         "apiVersion": MACHINE_API_VERSION,
@@ -119,7 +124,7 @@ def _split(body: Mapping[str, Any], origin: Origin) -> Iterator[Document]:
         "metadata": _manifest_metadata(metadata),
         "spec": {**spec, "schedule": reference, **({} if enabled is True else {"enabled": enabled})},
     }
-    yield Document(machine, _below(origin, "spec.enabled", "spec.schedule.enabled"))
+    yield Document(machine, _origin_after_move(origin, "spec.enabled", "spec.schedule.enabled"))
 
 
 def _manifest_metadata(metadata: Mapping[str, Any]) -> dict[str, Any]:
@@ -134,13 +139,15 @@ def _manifest_metadata(metadata: Mapping[str, Any]) -> dict[str, Any]:
     return kept
 
 
-def _below(origin: Origin, new: str, old: str) -> Origin:
-    """Return an origin that looks up a field under the path `new` at the old manifest's path `old`.
+def _origin_after_move(origin: Origin, new_path: str, old_path: str) -> Origin:
+    """Return an origin that looks up a field under the path `new_path` at the old manifest's path `old_path`.
 
     The conversion moves fields, but an error must name the line in the file that the user wrote.
     """
 
     def line_of(field: str) -> int:
-        return origin.line_of(old + field.removeprefix(new) if field.startswith(new) else field)
+        if field.startswith(new_path):
+            field = old_path + field.removeprefix(new_path)
+        return origin.line_of(field)
 
     return Origin(file=origin.file, line_of=line_of)

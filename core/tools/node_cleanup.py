@@ -61,9 +61,10 @@ def cleanup_of(
         return None
     consent = node.labels.get(names.CONSENT)
     claim = node.annotations.get(names.CLAIMED_BY, "")
-    if namespace not in (None, consent or claim.partition("/")[0]):
+    node_namespace = consent or claim.partition("/")[0]
+    if namespace is not None and namespace != node_namespace:
         return None
-    cleanup = _without_ours(document, node)
+    cleanup = _full_cleanup(document, node)
     if not cleanup.removed:
         return None
     # A machine that loses its consent can no longer give the host back.
@@ -76,35 +77,38 @@ def cleanup_of(
     return cleanup
 
 
-def _is_ours(key: str) -> bool:
+def _is_our_key(key: str) -> bool:
     """Whether the prefix of a key is our domain, or a subdomain of it."""
     prefix, slash, _ = key.partition("/")
     return bool(slash) and f".{prefix}".endswith(f".{names.MACHINE_GROUP}")
 
 
-def _without_ours(document: Mapping[str, Any], node: NodeView) -> Cleanup:
+def _full_cleanup(document: Mapping[str, Any], node: NodeView) -> Cleanup:
     """Return the Cleanup that removes our labels, annotations, taints and cordon from a Node."""
     meta = part(document, "metadata")
     labels = [
         key
         for key, value in part(meta, "labels").items()
-        if _is_ours(key) or key == names.CONSENT or (key, value) == (names.EXCLUDE_DISRUPTION, OUR_EXCLUSION)
+        if _is_our_key(key)
+        or key == names.CONSENT
+        or (key, value) == (names.EXCLUDE_DISRUPTION, OUR_EXCLUSION)
     ]
-    annotations = [key for key in part(meta, "annotations") if _is_ours(key)]
+    annotations = [key for key in part(meta, "annotations") if _is_our_key(key)]
     # The keys of `nodeTaints` are the user's, so only the record on the Node tells that we have set them.
-    foreign = plan_taints((), node.taints, applied_taints(node.annotations)).taints
-    ours = [taint for taint in node.taints if _is_ours(taint.key) or taint not in foreign]
-    stored = zip(entries(part(document, "spec"), "taints"), node.taints, strict=True)
+    foreign_taints = plan_taints((), node.taints, applied_taints(node.annotations)).taints
+    our_taints = [taint for taint in node.taints if _is_our_key(taint.key) or taint not in foreign_taints]
+    raw_and_decoded = zip(entries(part(document, "spec"), "taints"), node.taints, strict=True)
     spec: dict[str, Any] = {}
-    if ours:
-        spec["taints"] = [entry for entry, taint in stored if taint not in ours] or None
-    if cordon := has_our_cordon(node):
+    if our_taints:
+        spec["taints"] = [entry for entry, taint in raw_and_decoded if taint not in our_taints] or None
+    lifts_cordon = has_our_cordon(node)
+    if lifts_cordon:
         spec["unschedulable"] = None
     return Cleanup(
         node=node.name,
         removed=(
-            *(f"taint {taint.key}:{taint.effect}" for taint in ours),
-            *(["cordon"] if cordon else []),
+            *(f"taint {taint.key}:{taint.effect}" for taint in our_taints),
+            *(["cordon"] if lifts_cordon else []),
             *(f"label {key}" for key in sorted(labels)),
             *(f"annotation {key}" for key in sorted(annotations)),
         ),
@@ -116,7 +120,7 @@ def _without_ours(document: Mapping[str, Any], node: NodeView) -> Cleanup:
             },
             "spec": spec,
         },
-        cordoned=node.unschedulable and not cordon,
+        cordoned=node.unschedulable and not lifts_cordon,
         kept_until=node.annotations.get(names.KEPT_UNTIL, ""),
     )
 

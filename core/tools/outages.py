@@ -104,16 +104,15 @@ class Outages:
     @property
     def warnings(self) -> list[str]:
         """A sentence for each stopped controller or provider, with what to do, for a command's warnings."""
-        return [
-            *(
-                f"{it.subject}: {it.message}. Start the controller; {_OLD_LEASE}; {BY_HAND}"
-                for it in self.no_leader
-            ),
-            *(
-                f"{it.subject}: {it.message}. Start the provider; {_OLD_PROVIDER_LEASE}"
-                for it in self.no_provider
-            ),
+        of_controller = [
+            f"{result.subject}: {result.message}. Start the controller; {_OLD_LEASE}; {BY_HAND}"
+            for result in self.no_leader
         ]
+        of_providers = [
+            f"{result.subject}: {result.message}. Start the provider; {_OLD_PROVIDER_LEASE}"
+            for result in self.no_provider
+        ]
+        return of_controller + of_providers
 
     def causes(self, machine: MachineView) -> list[OutageCause]:
         """Return the outages that affect this machine."""
@@ -149,11 +148,16 @@ def node_outage(machine: MachineView) -> NodeOutage | None:
     ready = condition(status.conditions, reasons.READY)
     if machine.intent.node_name and ready is not None and ready.reason in LEFT_ALONE:
         return NodeOutage(OutageCause.NODE_LEFT_ALONE, ready.message)
-    if (lost := unreachable(status.conditions)) is None:
+    unreachable_condition = unreachable(status.conditions)
+    if unreachable_condition is None:
         return None
-    is_kept = reports_kept_connection(lost) if status.connection_kept is None else status.connection_kept
+    is_connected = status.connection_kept
+    if is_connected is None:
+        is_connected = reports_kept_connection(unreachable_condition)
+    if is_connected:
+        return None
     has_node = bool(machine.intent.node_name) or is_lent(status)
-    return None if is_kept else NodeOutage(OutageCause.NODE_OUT_OF_REACH, lost.message, has_node)
+    return NodeOutage(OutageCause.NODE_OUT_OF_REACH, unreachable_condition.message, has_node)
 
 
 def why_pods_stay(machine: MachineView) -> str:
@@ -162,9 +166,10 @@ def why_pods_stay(machine: MachineView) -> str:
     It is also empty for a Node that was closed before it became unreachable: that Node probably has no pods.
     """
     outage = node_outage(machine)
-    if outage is None or not (outage.cause is OutageCause.NODE_LEFT_ALONE or is_lent(machine.status)):
+    if outage is None:
         return ""
-    return outage.why
+    may_have_pods = outage.cause is OutageCause.NODE_LEFT_ALONE or is_lent(machine.status)
+    return outage.why if may_have_pods else ""
 
 
 def missing_leader(leases: Sequence[CheckResult]) -> tuple[CheckResult, ...]:
@@ -206,21 +211,25 @@ def stopped_providers(
     `leases` has the name and the check result of each Lease. A provider that never had a Lease is not found
     here: its schedules have no answer, or it runs without an election.
     """
-    running = [name for name, state in leases if state.level is CheckLevel.OK]
-    unserved = {it.name for it in PROVIDER_KINDS if not any(_covers(name, it.name) for name in running)}
-    for name, state in leases:
-        affected = {provider for provider in unserved if _covers(name, provider)}
+    held_leases = [lease for lease, result in leases if result.level is CheckLevel.OK]
+    stopped = {
+        kind.name
+        for kind in PROVIDER_KINDS
+        if not any(_lease_covers(lease, kind.name) for lease in held_leases)
+    }
+    for lease, result in leases:
+        affected = {provider for provider in stopped if _lease_covers(lease, provider)}
         # A composite may depend on each provider that has a process of its own.
-        if affected and name != PROVIDER_LEASE:
+        if affected and lease != PROVIDER_LEASE:
             affected.add(BY_KIND[COMPOSITE.name].name)
         if keys := tuple(each.metadata.key for each in machines if provider_of(each) in affected):
-            message = f"{state.message}; without a provider, no window opens or closes"
+            message = f"{result.message}; without a provider, no window opens or closes"
             yield CheckResult(
-                CheckLevel.WARNING, state.subject, message, f"{state.fix}; {_OLD_PROVIDER_LEASE}", keys
+                CheckLevel.WARNING, result.subject, message, f"{result.fix}; {_OLD_PROVIDER_LEASE}", keys
             )
 
 
-def _covers(lease: str, provider: str) -> bool:
+def _lease_covers(lease: str, provider: str) -> bool:
     """Whether the holder of this Lease runs this provider.
 
     The name of a Lease lists its providers, unless its holder runs all of them.

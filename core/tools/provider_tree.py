@@ -45,28 +45,28 @@ def provider_tree(root: ScheduleReference, members: Members, now: datetime) -> B
     members. A composite's members are listed where it first appears. If it does not cause the answer there,
     they are listed again where it first does.
     """
-    listed: set[tuple[str, bool]] = set()
+    expanded: set[tuple[str, bool]] = set()
 
     def branch(reference: ScheduleReference, depth: int, *, decides: bool) -> Branch:
         """Return a provider with its members. `decides` says that the root's answer comes from it."""
-        node = _alone(reference, members, decides=decides)
+        node = _branch_without_members(reference, members, decides=decides)
         logic = members.logic(reference)
         if not isinstance(logic, Composite):
             return node
-        repeated = (node.provider, decides) in listed
+        repeated = (node.provider, decides) in expanded
         if repeated or depth > DEPTH:
             return attrs.evolve(node, operator=logic.operator, repeated=repeated)
-        listed.update({(node.provider, decides), (node.provider, False)})
+        expanded.update({(node.provider, decides), (node.provider, False)})
         causes = logic.causes(node.active, members, now) if decides else set()
-        below = tuple(
+        member_branches = tuple(
             branch(member, depth + 1, decides=member.label in causes) for member in logic.references
         )
-        return attrs.evolve(node, operator=logic.operator, members=below)
+        return attrs.evolve(node, operator=logic.operator, members=member_branches)
 
     return branch(root, 1, decides=True)
 
 
-def _alone(reference: ScheduleReference, members: Members, *, decides: bool) -> Branch:
+def _branch_without_members(reference: ScheduleReference, members: Members, *, decides: bool) -> Branch:
     """Return one provider's answer and its cause as a node of the tree, without the members of a composite.
 
     `members` looks up providers. `decides` says that the answer at the root comes from this one.
@@ -74,6 +74,8 @@ def _alone(reference: ScheduleReference, members: Members, *, decides: bool) -> 
     seen = members.seen(reference)
     verdict = verdict_of(seen, reference)
     view = value_of(seen)
-    ready = condition(stored_status(view.status).conditions, reasons.READY) if view is not None else None
-    why = (ready and ready.message) or "" if verdict.resolved else verdict.message
+    why = verdict.message
+    if verdict.resolved:
+        ready = condition(stored_status(view.status).conditions, reasons.READY) if view is not None else None
+        why = (ready.message or "") if ready is not None else ""
     return Branch(provider=reference.label, active=verdict.active, why=why, decides=decides)

@@ -91,16 +91,21 @@ def statements(remarks: Sequence[MachineMessage], reason: str) -> list[Statement
     has_details = (
         reasons.row_of(reason).severity is not reasons.ReasonSeverity.ROUTINE and reason not in _OF_RECLAIM
     )
-    few = FEW if has_details else 1
+    max_separate_lines = FEW if has_details else 1
     by_message = grouped(remarks, lambda each: each.message)
-    alone = grouped((same[0] for same in by_message.values() if len(same) == 1), lambda each: each.summary)
+    unique_by_summary = grouped(
+        (same[0] for same in by_message.values() if len(same) == 1), lambda each: each.summary
+    )
 
     def text(remark: MachineMessage) -> str:
         """Return a machine's summary if enough others share only that; else its own message."""
-        is_summed_up = len(by_message[remark.message]) == 1 and len(alone[remark.summary]) > few
+        is_summed_up = (
+            len(by_message[remark.message]) == 1
+            and len(unique_by_summary[remark.summary]) > max_separate_lines
+        )
         return remark.summary if is_summed_up else remark.message
 
-    return [Statement(*entry) for entry in grouped(remarks, text).items()]
+    return [Statement(shared_text, group) for shared_text, group in grouped(remarks, text).items()]
 
 
 def meaning_of(reason: str) -> str:

@@ -56,16 +56,17 @@ class Selection:
             UnknownMachine: no machine has one of the names.
         """
         scope = self.scope()
-        wanted = parse_selector(self.selector) if self.selector else []
-        named = {machine.key for name in self.full_names() for machine in _called(fleet, name)}
-        machines = tuple(
-            machine
-            for machine in fleet.machines
-            if (machine.key in named if self.names else scope in (None, machine.view.metadata.namespace))
-            and all(requirement.holds(machine.view.metadata.labels) for requirement in wanted)
-        )
-        kept = {scope, *(key.partition("/")[0] for key in named)}
-        providers = tuple(one for one in fleet.providers if scope is None or one.namespace in kept)
+        requirements = parse_selector(self.selector) if self.selector else []
+        named_keys = {machine.key for name in self.full_names() for machine in _machines_called(fleet, name)}
+
+        def is_selected(machine: Machine) -> bool:
+            is_candidate = machine.key in named_keys if self.names else scope in (None, machine.namespace)
+            labels = machine.view.metadata.labels
+            return is_candidate and all(requirement.holds(labels) for requirement in requirements)
+
+        machines = tuple(filter(is_selected, fleet.machines))
+        namespaces = {scope, *(key.partition("/")[0] for key in named_keys)}
+        providers = tuple(each for each in fleet.providers if scope is None or each.namespace in namespaces)
         return attrs.evolve(fleet, machines=machines, providers=providers)
 
 
@@ -86,14 +87,14 @@ def missing_namespace_warnings(documents: Iterable[Document], scope: str | None)
 
 def one_called(fleet: Fleet, name: str) -> Machine:
     """Return the machine `NAME` or `NAMESPACE/NAME`. Raise UnknownMachine if there is none, or several."""
-    machines = _called(fleet, name)
+    machines = _machines_called(fleet, name)
     if len(machines) > 1:
         keys = listed(sorted(one.key for one in machines), 10)
         raise UnknownMachine(f"{name!r} is in several namespaces; ", f"say which: {keys}")
     return machines[0]
 
 
-def _called(fleet: Fleet, name: str) -> tuple[Machine, ...]:
+def _machines_called(fleet: Fleet, name: str) -> tuple[Machine, ...]:
     """Return the machines with this name. Without any, raise UnknownMachine, which suggests a known name."""
     machines = fleet.called(name)
     if not machines:

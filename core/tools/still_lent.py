@@ -28,27 +28,32 @@ def still_lent(machines: Iterable[MachineView], nodes: Mapping[str, NodeView] | 
     warnings = set()
     joined = []
     for machine in machines:
-        name = machine.intent.node_name
-        intent = machine.intent
-        if not name:
-            joined += [machine.metadata.key] if is_lent(machine.status) else []
-            continue
-        where = "" if intent.in_own_cluster else f" (in the cluster of Secret {intent.kubeconfig_secret[0]})"
-        if nodes is None or where:
-            state = "was lent when last seen" if is_lent(machine.status) else "may be lent"
-            state = f"could not be read, and {state}"
-        elif is_lent(machine.status) or _is_open(machine, nodes.get(name)):
-            state = "is still lent"
-        else:
-            continue
-        advice = f"Start the controller again{close_by_hand(name)}"
-        warnings.add(f"Node {name}{where} {state}. {_UNANSWERED}. {advice}")
+        if machine.intent.node_name:
+            if warning := _plain_node_warning(machine, nodes):
+                warnings.add(warning)
+        elif is_lent(machine.status):
+            joined.append(machine.metadata.key)
     if joined:
         warnings.add(
             f"still in their clusters: {listed(joined, 20)}. Unless another controller runs, no schedule and "
             "no owner takes them out. Start the controller again, or run: kubectl delete machine NAME"
         )
     return sorted(warnings, key=natural_order)
+
+
+def _plain_node_warning(machine: MachineView, nodes: Mapping[str, NodeView] | None) -> str:
+    """Return a warning if the machine's plain Node is lent, or may be; else ""."""
+    intent = machine.intent
+    name = intent.node_name
+    where = "" if intent.in_own_cluster else f" (in the cluster of Secret {intent.kubeconfig_secret[0]})"
+    if nodes is None or not intent.in_own_cluster:
+        last_known = "was lent when last seen" if is_lent(machine.status) else "may be lent"
+        state = f"could not be read, and {last_known}"
+    elif is_lent(machine.status) or _is_open(machine, nodes.get(name)):
+        state = "is still lent"
+    else:
+        return ""
+    return f"Node {name}{where} {state}. {_UNANSWERED}. Start the controller again{close_by_hand(name)}"
 
 
 def _is_open(machine: MachineView, node: NodeView | None) -> bool:
