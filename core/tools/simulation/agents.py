@@ -48,9 +48,11 @@ class SimulatedOwner:
         """Return when the owner will have been away for the Node's `awayFor`; None unless that is ahead."""
         if self.presences or self.left_at is None or node is None:
             return None
-        needed = keys.AWAY_FOR.on(node)
-        at = later(self.left_at, timedelta(seconds=needed_absence(needed.seconds))) if needed else now
-        return at if at > now else None
+        away_for = keys.AWAY_FOR.on(node)
+        if not away_for:
+            return None
+        away_long_enough_at = later(self.left_at, timedelta(seconds=needed_absence(away_for.seconds)))
+        return away_long_enough_at if away_long_enough_at > now else None
 
     def is_away(self, node: NodeView | None, now: datetime) -> bool:
         """Whether the owner has been away for the Node's `awayFor`."""
@@ -84,16 +86,17 @@ def _request_reason(config: AgentConfigView, node: NodeView, owner: SimulatedOwn
     The simulated owner takes the host back by being present. The reason names the trigger that the agent's
     `config` watches for. A closed Node needs no request, unless it has pods that can be stopped.
     """
-    rests = is_closed(node) and keys.HAS_PODS.on(node) is not ClosedPods.STOPPABLE
-    if not owner.presences or rests or RECLAIM_REQUESTED in node.annotations:
+    nothing_to_reclaim = is_closed(node) and keys.HAS_PODS.on(node) is not ClosedPods.STOPPABLE
+    if not owner.presences or nothing_to_reclaim or RECLAIM_REQUESTED in node.annotations:
         return ""
-    if (listed := parse(config.text.encode())).patterns:
+    watched = parse(config.text.encode())
+    if watched.patterns:
         return reason_of_program("a listed program")
-    if listed.triggers == (LOAD,):
+    if watched.triggers == (LOAD,):
         return BUSY
     # During a loan without `awayFor`, an agent reports an unlock only when it happens.
-    noticed = owner.arrived_at == now or is_closed(node) or keys.AWAY_FOR.on(node) is not None
-    return reason_of_trigger(UNLOCK, "unlock") if noticed else ""
+    notices_unlock = owner.arrived_at == now or is_closed(node) or keys.AWAY_FOR.on(node) is not None
+    return reason_of_trigger(UNLOCK, "unlock") if notices_unlock else ""
 
 
 def _heartbeat(config: AgentConfigView, node: NodeView, *, away: bool) -> Heartbeat | None:
@@ -105,6 +108,10 @@ def _heartbeat(config: AgentConfigView, node: NodeView, *, away: bool) -> Heartb
     if is_closed(node) and not asked:
         return None
     beat = confirmation(config.text) | Heartbeat(owner_first=bool(config.owner_first))
-    beat = beat | answer(away=away) if asked else beat
-    beat = beat | of_feature(WAKE_UP) if WAKE_AT in node.annotations else beat
-    return beat | of_feature(KEEP_AWAKE) if AWAKE_UNTIL in node.labels else beat
+    if asked:
+        beat = beat | answer(away=away)
+    if WAKE_AT in node.annotations:
+        beat = beat | of_feature(WAKE_UP)
+    if AWAKE_UNTIL in node.labels:
+        beat = beat | of_feature(KEEP_AWAKE)
+    return beat

@@ -7,7 +7,7 @@ import attrs
 
 from fivespot.core.decision.phase import Phase
 from fivespot.core.instant import format_instant, later
-from fivespot.core.tools.simulation.results import Run
+from fivespot.core.tools.simulation.results import MachineStory, Run
 
 
 @attrs.frozen
@@ -46,23 +46,27 @@ def deviations(
             joined long ago.
         tolerance: how much earlier or later than in the simulation a phase may begin.
     """
-    found = []
-    for story in run.machines:
-        machine = story.key
-        for interval in story.intervals:
-            since = max(later(interval.start, tolerance), settled)
-            until = later(interval.end, -tolerance)
-            if since >= until:
-                continue
-            phases = _phases(seen.get(machine, ()), since, until)
-            wrong = next(((at, phase) for at, phase in phases if phase is not interval.phase), None)
-            if wrong is not None:
-                found.append(Deviation(machine, wrong[0], interval.phase, wrong[1]))
-                break
-    return tuple(found)
+    first_deviations = (
+        _first_deviation(story, seen.get(story.key, ()), settled, tolerance) for story in run.machines
+    )
+    return tuple(deviation for deviation in first_deviations if deviation is not None)
 
 
-def _phases(
+def _first_deviation(
+    story: MachineStory, seen: Sequence[tuple[datetime, Phase]], settled: datetime, tolerance: timedelta
+) -> Deviation | None:
+    for interval in story.intervals:
+        since = max(later(interval.start, tolerance), settled)
+        until = later(interval.end, -tolerance)
+        if since >= until:
+            continue
+        for at, phase in _phases_between(seen, since, until):
+            if phase is not interval.phase:
+                return Deviation(story.key, since=at, expected=interval.phase, found=phase)
+    return None
+
+
+def _phases_between(
     seen: Sequence[tuple[datetime, Phase]], start: datetime, end: datetime
 ) -> list[tuple[datetime, Phase | None]]:
     """Return the phase at `start`, and the later ones before `end`."""

@@ -43,15 +43,15 @@ from fivespot.core.names import (
 )
 from fivespot.core.tools.simulation.agents import ALWAYS_AWAY, SimulatedOwner, agent_writes
 
-_FIELDS: Final = {
+_ATTRIBUTE_OF_ROLE: Final = {
     act.Role.MACHINE: "capi",
     act.Role.BOOTSTRAP: "bootstrap",
     act.Role.INFRASTRUCTURE: "infrastructure",
 }
-_LIVE = Absent(live=True)
+_CONFIRMED_ABSENT = Absent(live=True)
 V = TypeVar("V", MachineView, CapiMachineView, DependentView)
 _CLUSTER = Present(ClusterView())
-_objects: Final = attrgetter("machine", *_FIELDS.values(), "node", "pods", "agent_config", "gone")
+_snapshot: Final = attrgetter("machine", *_ATTRIBUTE_OF_ROLE.values(), "node", "pods", "agent_config", "gone")
 
 
 @attrs.define(kw_only=True)
@@ -80,14 +80,14 @@ class FakeCluster:
             machine=self.machine,
             provider=provider,
             cluster=self.cluster,
-            capi_machine=_known(self.capi),
-            bootstrap=_known(self.bootstrap),
-            infrastructure=_known(self.infrastructure),
-            node=_known(self.node),
-            last_node=_known(self.node),
+            capi_machine=_as_known(self.capi),
+            bootstrap=_as_known(self.bootstrap),
+            infrastructure=_as_known(self.infrastructure),
+            node=_as_known(self.node),
+            last_node=_as_known(self.node),
             last_node_confirmed=True,
             pods=Present(self.pods),
-            agent_config=_known(self.agent_config),
+            agent_config=_as_known(self.agent_config),
             same_host=same_host,
         )
 
@@ -96,10 +96,10 @@ class FakeCluster:
 
         The simulated node agent then reacts at once, if the action concerns it.
         """
-        before = _objects(self)
+        before = _snapshot(self)
         match action:
             case act.AddFinalizer() | act.RemoveFinalizer():
-                self._finalizer(add=isinstance(action, act.AddFinalizer))
+                self._set_finalizer(add=isinstance(action, act.AddFinalizer))
             case act.CopyHold():
                 annotations = _merged(self.machine.metadata.annotations, {RECLAIM_HOLD: action.text})
                 self.machine = _with_metadata(self.machine, annotations=annotations)
@@ -121,12 +121,12 @@ class FakeCluster:
             case act.ChangeNode() if self.node is not None:
                 self._change_node(self.node, action)
             case _:
-                self._on_node(action)
+                self._perform_on_node(action)
         if _concerns_agent(action):
             self.run_agent(now)
-        return _objects(self) != before
+        return _snapshot(self) != before
 
-    def _finalizer(self, *, add: bool) -> None:
+    def _set_finalizer(self, *, add: bool) -> None:
         """Add or remove our finalizer. A machine that is being deleted is gone with its last finalizer."""
         meta = self.machine.metadata
         kept = tuple(name for name in meta.finalizers if name != FINALIZER)
@@ -146,19 +146,19 @@ class FakeCluster:
         }
         document = {**action.manifest, "metadata": meta}
         read = read_capi_machine if action.role is act.Role.MACHINE else read_dependent
-        if getattr(self, _FIELDS[action.role]) is None:
-            setattr(self, _FIELDS[action.role], read(document))
+        if getattr(self, _ATTRIBUTE_OF_ROLE[action.role]) is None:
+            setattr(self, _ATTRIBUTE_OF_ROLE[action.role], read(document))
 
     def _delete(self, action: act.Delete, now: datetime) -> None:
         """Delete an object if its uid matches. A Machine is only marked, until Cluster API's `remove`."""
-        found = getattr(self, _FIELDS[action.role])
-        if found is None or found.metadata.uid != action.target.uid:
+        existing = getattr(self, _ATTRIBUTE_OF_ROLE[action.role])
+        if existing is None or existing.metadata.uid != action.target.uid:
             return
         # Without its Machine, nothing delays the deletion of a dependent.
-        going = None
+        remaining = None
         if action.role is act.Role.MACHINE:
-            going = _with_metadata(found, deleting_since=found.metadata.deleting_since or now)
-        setattr(self, _FIELDS[action.role], going)
+            remaining = _with_metadata(existing, deleting_since=existing.metadata.deleting_since or now)
+        setattr(self, _ATTRIBUTE_OF_ROLE[action.role], remaining)
 
     def _patch_machine(self, labels: Mapping[str, str | None], annotations: Mapping[str, str | None]) -> None:
         """Merge labels and annotations into Cluster API's Machine, if it exists. None removes a key."""
@@ -170,16 +170,16 @@ class FakeCluster:
     def _adopt(self, action: act.AdoptOwner) -> None:
         """Give an object's owner reference this machine's uid; with `undo`, remove that reference."""
         machine = self.machine.metadata
-        found = getattr(self, _FIELDS[action.role])
-        if found is not None:
+        existing = getattr(self, _ATTRIBUTE_OF_ROLE[action.role])
+        if existing is not None:
             owners = tuple(
                 attrs.evolve(owner, uid=machine.uid) if owner.name == machine.name else owner
-                for owner in found.metadata.owners
+                for owner in existing.metadata.owners
                 if not (action.undo and owner.uid == machine.uid)
             )
-            setattr(self, _FIELDS[action.role], _with_metadata(found, owners=owners))
+            setattr(self, _ATTRIBUTE_OF_ROLE[action.role], _with_metadata(existing, owners=owners))
 
-    def _on_node(self, action: act.Action) -> None:
+    def _perform_on_node(self, action: act.Action) -> None:
         """Apply an action to the simulated Node or its agent's configuration.
 
         Any other action is ignored, and so is each action while there is no Node.
@@ -236,8 +236,9 @@ class FakeCluster:
     def run_agent(self, now: datetime) -> None:
         """Write on the Node the heartbeat or the reclaim request that a healthy agent would write."""
         node = self.node
-        config = self.agent_config
-        if node and config and (written := agent_writes(config, node, self.owner, now)):
+        if node is None or self.agent_config is None:
+            return
+        if written := agent_writes(self.agent_config, node, self.owner, now):
             self.node = attrs.evolve(node, annotations={**node.annotations, **written})
 
     # What Cluster API and its providers do; `world.py` calls these when they are due
@@ -253,8 +254,8 @@ class FakeCluster:
         owner = OwnerReference(
             api_version=self.capi.api_version, kind=CAPI_MACHINE_KIND, name=name, uid=uid, controller=True
         )
-        self.bootstrap = _owned(self.bootstrap, owner)
-        self.infrastructure = _owned(self.infrastructure, owner)
+        self.bootstrap = _with_owner(self.bootstrap, owner)
+        self.infrastructure = _with_owner(self.infrastructure, owner)
         provider_id = f"sim://{self.machine.metadata.namespace}/{name}"
         self.capi = attrs.evolve(self.capi, phase="Provisioned", provider_id=provider_id, node_name=name)
         self.node = NodeView(
@@ -316,18 +317,18 @@ def _with_metadata(view: V, **changes: Any) -> V:
     return attrs.evolve(view, metadata=attrs.evolve(view.metadata, **changes))
 
 
-def _known(value: Any) -> Any:
+def _as_known(value: Any) -> Any:
     """Return an object as a part of an observation: Present, or for None, Absent as after a live read."""
-    return Present(value) if value is not None else _LIVE
+    return Present(value) if value is not None else _CONFIRMED_ABSENT
 
 
-def _merged(found: Mapping[str, str], changes: Mapping[str, str | None]) -> dict[str, str]:
+def _merged(current: Mapping[str, str], changes: Mapping[str, str | None]) -> dict[str, str]:
     """Return labels or annotations after a merge patch, in which None removes a key."""
-    merged = {key: value for key, value in found.items() if key not in changes}
+    merged = {key: value for key, value in current.items() if key not in changes}
     return merged | {key: value for key, value in changes.items() if value is not None}
 
 
-def _owned(view: DependentView | None, owner: OwnerReference) -> DependentView | None:
+def _with_owner(view: DependentView | None, owner: OwnerReference) -> DependentView | None:
     if view is None:
         return None
     return _with_metadata(view, owners=(*view.metadata.owners, owner))

@@ -6,7 +6,7 @@ machines.
 """
 
 import re
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
 from operator import attrgetter
 from typing import Any, Final, TypeVar
@@ -29,11 +29,11 @@ T = TypeVar("T")
 
 MESSAGE: Final = "{MESSAGE#}"
 _NODE: Final = "{NODE#}"
-_PLAIN: Final = re.compile(r"[\w.:-]*", re.ASCII)
+_SAFE_WORD: Final = re.compile(r"[\w.:-]*", re.ASCII)
 """A word that can replace a placeholder in a table, in JSON and in YAML, without quotes or escapes."""
 _FOR_CLUSTER_API: Final = ("bootstrap_spec", "infrastructure_spec", "machine_template")
 """Addresses, versions and labels. Decisions depend only on the kinds of the embedded objects."""
-_DECIDING: Final = attrgetter(
+_DECIDING_FIELDS: Final = attrgetter(
     *(name for name in attrs.fields_dict(ScheduledMachineSpec) if name not in (*_FOR_CLUSTER_API, "node")),
     *(f"{embedded}.{field}" for embedded in _FOR_CLUSTER_API[:2] for field in ("api_version", "kind")),
 )
@@ -123,7 +123,10 @@ def once_per_group(
         group = group_of[id(member)]
         if member is group[0]:
             values[id(group)] = compute(member)
-        yield member, values.pop(id(group)) if member is group[-1] else values[id(group)]
+        if member is group[-1]:
+            yield member, values.pop(id(group))
+        else:
+            yield member, values[id(group)]
 
 
 def group_machines(machines: Sequence[Machine], script: Script) -> list[MachineGroup]:
@@ -132,35 +135,59 @@ def group_machines(machines: Sequence[Machine], script: Script) -> list[MachineG
     `script` has each machine's scripted events. Machines with the same host take turns on it, so whole hosts
     are compared. A machine that is like no other one represents itself.
     """
-    by_host = grouped(sorted(machines, key=attrgetter("key")), lambda it: _host(it, it.view.host))
-    edited = {_host(it, host) for it in machines for host in edited_hosts(it.view, script.get(it.key, ()))}
-    alike: dict[Hashable, list[_Rows]] = {}
-    for host, sharing in by_host.items():
-        if host in edited or any(_has_own_future(it.view, script.get(it.key, ())) for it in sharing):
-            alike[host] = [[[it] for it in sharing]]
-        else:
-            fingerprints, rows = _rows(sharing, script)
-            alike.setdefault(fingerprints, []).append(rows)
+    edited_host_keys = {
+        _host_key(machine, host)
+        for machine in machines
+        for host in edited_hosts(machine.view, script.get(machine.key, ()))
+    }
     groups = []
-    for index, (key, hosts) in enumerate(alike.items()):
-        shares = len(hosts[0]) > 1 or key in edited
-        for representative, members in _represented(hosts, index):
-            scripts = (script.get(it.machine.key, ()) for it in members)
-            events = min(scripts, key=lambda own: [it.at for it in own])
-            name = representative.view.metadata.name
-            named = tuple(attrs.evolve(it, target=(*it.target[:2], name)) for it in events)
+    for index, (key, hosts) in enumerate(_alike_hosts(machines, script, edited_host_keys).items()):
+        shares_host = len(hosts[0]) > 1 or key in edited_host_keys
+        for representative, members in _representatives(hosts, index):
+            events = _events_of_representative(representative, members, script)
             groups.append(
-                MachineGroup(representative=representative, members=members, events=named, shares_host=shares)
+                MachineGroup(
+                    representative=representative, members=members, events=events, shares_host=shares_host
+                )
             )
     return groups
 
 
-def _host(machine: Machine, host: str) -> Hashable:
+def _alike_hosts(
+    machines: Sequence[Machine], script: Script, edited_host_keys: Collection[Hashable]
+) -> dict[Hashable, list[_Rows]]:
+    """Return the hosts by their fingerprints. A host that must be simulated alone is under its own key."""
+    by_name = sorted(machines, key=attrgetter("key"))
+    by_host = grouped(by_name, lambda machine: _host_key(machine, machine.view.host))
+    alike: dict[Hashable, list[_Rows]] = {}
+    for host, sharing in by_host.items():
+        is_simulated_alone = host in edited_host_keys or any(
+            _needs_own_simulation(machine.view, script.get(machine.key, ())) for machine in sharing
+        )
+        if is_simulated_alone:
+            one_row_each = [[machine] for machine in sharing]
+            alike[host] = [one_row_each]
+        else:
+            fingerprints, rows = _rows_of_host(sharing, script)
+            alike.setdefault(fingerprints, []).append(rows)
+    return alike
+
+
+def _events_of_representative(
+    representative: Machine, members: Sequence[Member], script: Script
+) -> tuple[ScriptEvent, ...]:
+    """Return the events of the member whose events are earliest, addressed to the representative."""
+    events_by_member = (script.get(member.machine.key, ()) for member in members)
+    earliest = min(events_by_member, key=lambda events: [event.at for event in events])
+    return tuple(attrs.evolve(event, target=(*event.target[:2], representative.name)) for event in earliest)
+
+
+def _host_key(machine: Machine, host: str) -> Hashable:
     """Return a key that is equal for machines that share `host`. A machine without a host gets its own."""
     return (machine.host_key[0], host) if host else machine.key
 
 
-def _rows(sharing: Sequence[Machine], script: Script) -> tuple[Hashable, _Rows]:
+def _rows_of_host(sharing: Sequence[Machine], script: Script) -> tuple[Hashable, _Rows]:
     """Sort the machines of one host into rows that behave alike; return the rows' fingerprints, and the rows.
 
     Of machines with the same fingerprint, the first has a row of its own, because it gets the host. The
@@ -170,14 +197,14 @@ def _rows(sharing: Sequence[Machine], script: Script) -> tuple[Hashable, _Rows]:
     for machine in sharing:
         events = script.get(machine.key, ())
         # `reclaim_times.py` handles the time of a single reclaim.
-        times = () if len(sharing) == 1 and is_one_reclaim(events) else tuple([it.at for it in events])
+        times = () if len(sharing) == 1 and is_one_reclaim(events) else tuple([event.at for event in events])
         fingerprint = (_fingerprint(machine, events), times)
-        waits = (fingerprint, False) in rows
-        rows.setdefault((fingerprint, waits), []).append(machine)
+        waits_for_host = (fingerprint, False) in rows
+        rows.setdefault((fingerprint, waits_for_host), []).append(machine)
     return tuple(rows), list(rows.values())
 
 
-def _represented(hosts: Sequence[_Rows], index: int) -> Iterator[tuple[Machine, tuple[Member, ...]]]:
+def _representatives(hosts: Sequence[_Rows], index: int) -> Iterator[tuple[Machine, tuple[Member, ...]]]:
     """Yield a representative machine, and the members that it stands for, for each row of these hosts.
 
     The hosts behave alike, so their rows correspond by position. A representative has placeholders for its
@@ -187,28 +214,40 @@ def _represented(hosts: Sequence[_Rows], index: int) -> Iterator[tuple[Machine, 
         yield from ((row[0], (Member(machine=row[0]),)) for row in hosts[0])
         return
     # If machines want one host at once, the first name gets it. So the placeholders have the same order.
-    names = [f"{{NAME#{index}.{place:06}}}" for place in range(len(hosts[0]))]
-    host = f"{{HOST#{index}}}"
-    words = [
-        {name: row[0].view.metadata.name for name, row in zip(names, rows, strict=True)}
-        | {host: rows[0][0].view.host}
-        for rows in hosts
-    ]
-    for name, rows in zip(names, zip(*hosts, strict=True), strict=True):
-        first = rows[0][0].view
-        status = attrs.evolve(_status_as(first, name), message=MESSAGE)
-        metadata = attrs.evolve(first.metadata, name=name, uid=f"uid-{name}")
-        intent = attrs.evolve(first.intent, node_name=first.intent.node_name and _NODE)
-        view = attrs.evolve(first, metadata=metadata, intent=intent, status=status, host=first.host and host)
+    name_placeholders = [f"{{NAME#{index}.{position:06}}}" for position in range(len(hosts[0]))]
+    host_placeholder = f"{{HOST#{index}}}"
+    words_by_host = [_words_of_host(rows, name_placeholders, host_placeholder) for rows in hosts]
+    for position, name_placeholder in enumerate(name_placeholders):
         members = [
-            _member(machine, {**of_host, name: machine.view.metadata.name})
-            for row, of_host in zip(rows, words, strict=True)
-            for machine in row
+            _as_member(machine, {**words, name_placeholder: machine.name})
+            for rows, words in zip(hosts, words_by_host, strict=True)
+            for machine in rows[position]
         ]
-        yield attrs.evolve(rows[0][0], view=view), tuple(members)
+        yield _with_placeholders(members[0].machine, name_placeholder, host_placeholder), tuple(members)
 
 
-def _member(machine: Machine, words: Mapping[str, str]) -> Member:
+def _words_of_host(rows: _Rows, name_placeholders: Sequence[str], host_placeholder: str) -> dict[str, str]:
+    """Return what the placeholders stand for on one host: the first name of each row, and the host."""
+    first_machines = [row[0] for row in rows]
+    words = dict(zip(name_placeholders, (machine.name for machine in first_machines), strict=True))
+    words[host_placeholder] = first_machines[0].view.host
+    return words
+
+
+def _with_placeholders(machine: Machine, name: str, host: str) -> Machine:
+    """Return the machine with these placeholders for name and host, and others for Node and message."""
+    view = machine.view
+    anonymous = attrs.evolve(
+        view,
+        metadata=attrs.evolve(view.metadata, name=name, uid=f"uid-{name}"),
+        intent=attrs.evolve(view.intent, node_name=_NODE if view.intent.node_name else ""),
+        status=attrs.evolve(_anonymous_status(view, name), message=MESSAGE),
+        host=host if view.host else "",
+    )
+    return attrs.evolve(machine, view=anonymous)
+
+
+def _as_member(machine: Machine, words: Mapping[str, str]) -> Member:
     """Return a machine as a member of a group for which one representative is simulated.
 
     `words` maps each placeholder in the representative's messages to this machine's own name or host. Its
@@ -216,14 +255,14 @@ def _member(machine: Machine, words: Mapping[str, str]) -> Member:
     """
     status = machine.view.status
     node = machine.view.intent.node_name or (status.node_ref.name if status.node_ref is not None else "")
-    if node and _PLAIN.fullmatch(node):
+    if node and _SAFE_WORD.fullmatch(node):
         words = {_NODE: node, **words}
     placeholders = {word: placeholder for placeholder, word in words.items() if word}
     message = " ".join([placeholders.get(word, word) for word in (status.message or "").split(" ")])
     return Member(machine=machine, words=words, message=message, reason=reason_of(status))
 
 
-def _has_own_future(view: MachineView, events: Sequence[ScriptEvent]) -> bool:
+def _needs_own_simulation(view: MachineView, events: Sequence[ScriptEvent]) -> bool:
     """Return whether a machine must be simulated on its own, not in a group.
 
     That is so if it has its own timers or faults, a field that `shortcuts.py` does not list, or a host with
@@ -239,7 +278,7 @@ def _has_own_future(view: MachineView, events: Sequence[ScriptEvent]) -> bool:
         or (status.provisioning and status.provisioning.not_before)
         or (status.spot_schedule and status.spot_schedule.ignored_answer is not None)
         or blocks_creation(status.spec_check)
-        or not _PLAIN.fullmatch(view.host)
+        or not _SAFE_WORD.fullmatch(view.host)
     )
 
 
@@ -250,16 +289,16 @@ def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
     """
     view = machine.view
     meta = machine.view.metadata
-    annotations = frozenset(it for it in meta.annotations.items() if may_decide(it[0]))
+    annotations = frozenset((key, value) for key, value in meta.annotations.items() if may_decide(key))
     # Earlier reclaims lengthen the hold after a new one.
     script = (view.status.reclaim, *[(_OF_EVENT(it), repr(it.spec)) for it in events])
     return (
         (meta.namespace, meta.finalizers, annotations, machine.cluster, bool(view.host)),
-        (_DECIDING(view.spec), _status_as(view, "", reclaim=None), script if events else None),
+        (_DECIDING_FIELDS(view.spec), _anonymous_status(view, "", reclaim=None), script if events else None),
     )
 
 
-def _status_as(view: MachineView, name: str, **changes: Any) -> ScheduledMachineStatus:
+def _anonymous_status(view: MachineView, name: str, **changes: Any) -> ScheduledMachineStatus:
     """Return the machine's status without all that is individual, so that equal statuses compare equal.
 
     Its references get `name` and fixed uids, and its timestamps and records of the past are cleared.

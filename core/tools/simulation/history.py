@@ -110,7 +110,9 @@ def cause_of(status: ScheduledMachineStatus) -> tuple[str, str]:
     summary = status.message or ""
     if reason == reasons.GRACE_PERIOD_ACTIVE and scheduled is not None:
         summary = scheduled.message
-    return f"{reason}: {status.message}", "" if status.phase == Phase.ERROR.value else summary
+    if status.phase == Phase.ERROR.value:
+        summary = ""
+    return f"{reason}: {status.message}", summary
 
 
 Steps: TypeAlias = list[tuple[datetime, Transition]]
@@ -151,7 +153,7 @@ Turn: TypeAlias = tuple[bool | None, bool | None]
 
 
 @attrs.define
-class _Habit:
+class _CachedReaction:
     """A machine's cached reaction to one change of answer: the episode, and the cluster after it.
 
     `repeated` says that the machine has reacted in this way twice in a row.
@@ -176,16 +178,19 @@ class History:
     )
     """Active hours and transitions until an end, computed once for all machines with this history."""
     _steps: list[tuple[timedelta, Transition]] = attrs.field(factory=list)
-    _repeats: _Habit | None = None
+    _copied_reaction: _CachedReaction | None = None
     _episodes: list[tuple[datetime, Episode]] = attrs.field(factory=list)
-    _habits: dict[Turn, _Habit] = attrs.field(factory=dict)
+    _reactions: dict[Turn, _CachedReaction] = attrs.field(factory=dict)
 
     def copy(self) -> "History":
         """Return an independent copy for a checkpoint, without the cached totals and reactions to answers."""
-        steps = [*self._steps]
-        episodes = [*self._episodes]
         return History(
-            self.begun, self.turn, steps, None, episodes, notices=[*self.notices], moves=[*self.moves]
+            self.begun,
+            self.turn,
+            steps=[*self._steps],
+            episodes=[*self._episodes],
+            notices=[*self.notices],
+            moves=[*self.moves],
         )
 
     def add(self, at: datetime, change: Transition) -> None:
@@ -209,14 +214,14 @@ class History:
         """
         self._steps = [(delay, step._replace(before=None)) for delay, step in self._steps[-1:]]
 
-    def answered(
+    def begin_episode(
         self,
         now: datetime,
         fake: FakeCluster,
         *,
         active: bool | None,
         settled: bool,
-        until: datetime | None,
+        next_answer_at: datetime | None,
     ) -> FakeCluster | None:
         """Record a provider's new answer, and reuse the machine's earlier reaction to it if possible.
 
@@ -230,45 +235,49 @@ class History:
             fake: the machine and its cluster now.
             active: the answer.
             settled: whether only the next answer can change the machine.
-            until: when the provider gives its next answer; None if unknown.
+            next_answer_at: when the provider gives its next answer; None if unknown.
         """
         self._end_episode(fake, settled=settled)
         self.begun = now
-        self.turn = (self.turn[1], active)
+        _, previous_answer = self.turn
+        self.turn = (previous_answer, active)
         self._steps = []
-        self._repeats = None
-        habit = self._habits.get(self.turn)
-        if habit is None or not habit.repeated or not settled or until is None:
+        self._copied_reaction = None
+        reaction = self._reactions.get(self.turn)
+        if reaction is None or not reaction.repeated or not settled or next_answer_at is None:
             return None
-        if habit.episode and until - now <= habit.episode[-1][0]:
-            return None
-        self._repeats, self._steps = habit, list(habit.episode)
-        return habit.fake
+        if reaction.episode:
+            last_change_after, _ = reaction.episode[-1]
+            if next_answer_at - now <= last_change_after:
+                return None
+        self._copied_reaction = reaction
+        self._steps = list(reaction.episode)
+        return reaction.fake
 
     def _end_episode(self, fake: FakeCluster, *, settled: bool) -> None:
         """Store the phase changes since the provider's last answer (an episode), and cache them for reuse.
 
-        The cache (`_habits`) has the machine's last reaction to each change of answer, with the cluster
+        The cache (`_reactions`) has the machine's last reaction to each change of answer, with the cluster
         `fake` after it. A reaction that occurs twice in a row may be copied from then on. It is dropped
         unless the machine is `settled`, which means that only the next answer can change it.
         """
         episode = tuple(self._steps)
-        habit = self._repeats or self._habits.get(self.turn)
-        if habit is not None and habit.episode == episode:
-            episode = habit.episode  # equal episodes are stored once
+        reaction = self._copied_reaction or self._reactions.get(self.turn)
+        if reaction is not None and reaction.episode == episode:
+            episode = reaction.episode  # equal episodes are stored once
         self._episodes.append((self.begun, episode))
-        if self._repeats is not None:
+        if self._copied_reaction is not None:
             return
         if not settled:
-            self._habits.pop(self.turn, None)
-        elif habit is not None and habit.episode is episode:
-            habit.fake = fake
-            habit.repeated = True
+            self._reactions.pop(self.turn, None)
+        elif reaction is not None and reaction.episode is episode:
+            reaction.fake = fake
+            reaction.repeated = True
         else:
-            self._habits[self.turn] = _Habit(episode, fake)
+            self._reactions[self.turn] = _CachedReaction(episode, fake)
 
     def steps(self, end: datetime) -> Steps:
         """Return every change of phase before `end`."""
         episodes = (*self._episodes, (self.begun, self._steps))
         timed = [(begun + delay, step) for begun, episode in episodes for delay, step in episode]
-        return [entry for entry in timed if entry[0] < end]
+        return [(at, step) for at, step in timed if at < end]

@@ -25,7 +25,7 @@ class Place:
     """A machine in the simulation: its cluster, its provider, its history, and when to reconcile it next.
 
     Attributes:
-        under_way: the number of pending events of Cluster API for it.
+        pending_capi_events: the number of queued steps of Cluster API for it.
         shares_host: whether its phases depend on another machine's.
         may_copy: whether its windows may be copied instead of simulated; the cached result of
             `may_copy_windows`.
@@ -39,14 +39,14 @@ class Place:
     provider: ProviderKey | None
     history: History
     wake: datetime | None = None
-    under_way: int = 0
+    pending_capi_events: int = 0
     shares_host: bool = False
     may_copy: bool = False
     same_node: tuple[str, ...] = ()
     ignored: list[str] = attrs.field(factory=list)
     memory: Memory = attrs.field(factory=Memory)
     checkpoint_at: datetime | None = None
-    _waits_for: str = ""
+    _owner_wait_cause: str = ""
 
     def checkpoint(self, now: datetime) -> "Place":
         """Return a copy of this simulated machine, from which another simulation can resume after `now`.
@@ -67,7 +67,7 @@ class Place:
         """Return whether the machine resumes from a checkpoint at or after `now`, and so skips `now`."""
         return self.checkpoint_at is not None and now <= self.checkpoint_at
 
-    def stored(self, now: datetime, before: ScheduledMachineStatus, decision: Decision) -> None:
+    def record_status(self, now: datetime, before: ScheduledMachineStatus, decision: Decision) -> None:
         """Add to the history what a written status shows: a new phase, or the notice that the loan ends soon.
 
         `before` is the status before the decision.
@@ -106,7 +106,7 @@ class Place:
         reason = reason_of(self.fake.machine.status) if new else ""
         hold = hold_of(self.fake.machine) if new else None
         self.history.add(now, Transition(old, new, cause, decided_by or "", verdict, summary, reason, hold))
-        self._waits_for = cause if decided_by == Decider.OWNER.value else ""
+        self._owner_wait_cause = cause if decided_by == Decider.OWNER.value else ""
 
     def note_waiting(self, now: datetime) -> None:
         """Record that a settled machine has begun or stopped to wait for its owner, in the same phase.
@@ -115,35 +115,36 @@ class Place:
         more to do.
         """
         status = self.fake.machine.status
-        waits = status.decided_by == Decider.OWNER.value
-        if not (waits or self._waits_for):
+        waits_for_owner = status.decided_by == Decider.OWNER.value
+        if not (waits_for_owner or self._owner_wait_cause):
             return
         cause, summary = cause_of(status)
-        if cause != self._waits_for:
+        if cause != self._owner_wait_cause:
             self.note(now, status.phase, status.phase, cause, status.decided_by, summary)
             self.history.merge_last()
 
-    def repeats(self, now: datetime, answering: SimulatedProvider, *, scripted: bool) -> bool:
+    def copy_earlier_reaction(self, now: datetime, provider: SimulatedProvider, *, scripted: bool) -> bool:
         """Handle a new answer by copying the machine's earlier reaction to it, if that is safe.
 
         Return whether it was copied; the machine then needs no reconcile. `scripted` says that the script has
         further events for the machine or its provider.
         """
         node = self.fake.node
-        owner_counts = not self.fake.owner.is_away(node, now) or (node and KEPT_UNTIL in node.annotations)
-        disturbed = self.under_way or scripted or self.shares_host or answering.outages or owner_counts
-        known = self.history.answered(
+        owner_matters = not self.fake.owner.is_away(node, now) or (node and KEPT_UNTIL in node.annotations)
+        has_pending_events = self.pending_capi_events or scripted
+        may_react_differently = has_pending_events or self.shares_host or provider.outages or owner_matters
+        cluster_after_reaction = self.history.begin_episode(
             now,
             self.fake,
-            active=answering.status.active,
-            settled=self.may_copy and not disturbed,
-            until=answering.wake_at if answering.schedule is not None else None,
+            active=provider.status.active,
+            settled=self.may_copy and not may_react_differently,
+            next_answer_at=provider.wake_at if provider.schedule is not None else None,
         )
-        if known is None:
+        if cluster_after_reaction is None:
             # Copy the cluster, since the history keeps the present one.
             self.fake = attrs.evolve(self.fake)
             return False
-        self.fake = known
+        self.fake = cluster_after_reaction
         self.wake = None
         self.memory = Memory()
         return True

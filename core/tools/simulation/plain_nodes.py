@@ -47,12 +47,14 @@ def lasting_conditions(machine: MachineView) -> tuple[Condition, ...]:
 
     An example is a Node without consent. Machines may share a simulation only if they agree in these.
     """
-    return tuple(
-        Condition(type=of_type, status="False", reason=reason)
-        for of_type, lasting in _LASTING.items()
-        if (reason := reason_of(machine.status, of_type)) in lasting
-        and (of_type != reasons.AGENT_READY or awaits_absence(machine))
-    )
+    conditions = []
+    for condition_type, lasting_reasons in _LASTING.items():
+        reason = reason_of(machine.status, condition_type)
+        if reason not in lasting_reasons:
+            continue
+        if condition_type != reasons.AGENT_READY or awaits_absence(machine):
+            conditions.append(Condition(type=condition_type, status="False", reason=reason))
+    return tuple(conditions)
 
 
 def awaits_absence(machine: MachineView) -> bool:
@@ -62,8 +64,10 @@ def awaits_absence(machine: MachineView) -> bool:
     """
     if machine.intent.away_for is None:
         return False
-    held = (hold := reclaimed(machine)) is not None and bool(ends_of_hold(machine, hold.reason).absence)
-    return held or reason_of(machine.status, reasons.SCHEDULED) == reasons.WAITING_FOR_OWNER
+    hold = reclaimed(machine)
+    if hold is not None and ends_of_hold(machine, hold.reason).absence:
+        return True
+    return reason_of(machine.status, reasons.SCHEDULED) == reasons.WAITING_FOR_OWNER
 
 
 def owner_from_status(machine: MachineView, start: datetime) -> SimulatedOwner:
@@ -136,9 +140,13 @@ def node_of(machine: MachineView) -> NodeView | None:
     name = machine.intent.node_name
     if reason_of(status) == reasons.NODE_NOT_FOUND:
         return None
-    since = {names.LENT_SINCE: format_instant(status.lent_since)} if status.lent_since else {}
-    taints = [] if since and status.phase == Phase.ACTIVE.value else [TAINT]
-    kept = {names.KEPT_UNTIL: format_instant(until)} if (until := _kept_until(machine)) else {}
+    annotations = {names.CLAIMED_BY: meta.key}
+    if status.lent_since:
+        annotations[names.LENT_SINCE] = format_instant(status.lent_since)
+    if kept_until := _kept_until(machine):
+        annotations[names.KEPT_UNTIL] = format_instant(kept_until)
+    is_open = status.lent_since is not None and status.phase == Phase.ACTIVE.value
+    taints = [] if is_open else [TAINT]
     if reason_of(machine.status, reasons.NODE_UNDISTURBED) == reasons.NODE_OUT_OF_SERVICE:
         taints.append(FoundTaint(key=names.OUT_OF_SERVICE, effect="NoExecute"))
     return NodeView(
@@ -150,5 +158,5 @@ def node_of(machine: MachineView) -> NodeView | None:
         taints=tuple(taints),
         # Every refusal has the same phases as a missing consent.
         labels={} if is_left_alone(machine) else {names.CONSENT: meta.namespace},
-        annotations={names.CLAIMED_BY: meta.key, **since, **kept},
+        annotations=annotations,
     )

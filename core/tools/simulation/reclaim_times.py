@@ -11,7 +11,7 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Iterable
 from datetime import datetime
 
-from fivespot.core.tools.simulation.history import Shift
+from fivespot.core.tools.simulation.history import Shift, Steps
 from fivespot.core.tools.simulation.place import Place
 
 
@@ -30,15 +30,15 @@ class ReclaimSeries:
         """
         self._times = sorted(set(times))
         self._end = end
-        self._known: dict[datetime, tuple[Place, Shift | None]] = {}
-        self._open = [(self._times[0], self._times[-1])]
+        self._outcomes: dict[datetime, tuple[Place, Shift | None]] = {}
+        self._pending_ranges = [(self._times[0], self._times[-1])]
         self._checkpoints: dict[int, Place] = {}
         """The last checkpoint before each time, by the index of that time."""
         self.next: datetime | None = None
 
     def __getitem__(self, at: datetime) -> tuple[Place, Shift | None]:
         """Return the simulated machine for a reclaim at this time, and the shift to apply to its history."""
-        return self._known[at]
+        return self._outcomes[at]
 
     def add_checkpoint(self, place: Place, now: datetime) -> None:
         """Store a checkpoint of a machine that is not reclaimed yet.
@@ -52,11 +52,12 @@ class ReclaimSeries:
 
     def checkpoint_before(self, at: datetime) -> Place | None:
         """Return a copy of the last checkpoint before a reclaim at this time; None without one."""
-        last = bisect_left(self._times, at)
-        found = self._checkpoints.get(
-            max((index for index in self._checkpoints if index <= last), default=-1)
-        )
-        return found.checkpoint(found.checkpoint_at) if found and found.checkpoint_at else None
+        position = bisect_left(self._times, at)
+        earlier = [index for index in self._checkpoints if index <= position]
+        if not earlier:
+            return None
+        latest = self._checkpoints[max(earlier)]
+        return latest.checkpoint(latest.checkpoint_at) if latest.checkpoint_at else None
 
     def add(self, at: datetime, place: Place) -> None:
         """Record the simulation for a reclaim at `at`, and set `next` to the time to simulate next.
@@ -64,32 +65,43 @@ class ReclaimSeries:
         `place` is the simulated machine. `next` is None once the history for each reclaim time is simulated
         or derived.
         """
-        self._known[at] = (place, None)
+        self._outcomes[at] = (place, None)
         self.next = None
-        while self._open and self.next is None:
-            self.next = next((time for time in self._open[-1] if time not in self._known), None)
+        while self._pending_ranges and self.next is None:
+            self.next = next((time for time in self._pending_ranges[-1] if time not in self._outcomes), None)
             if self.next is None:
-                self._between(*self._open.pop())
+                self._derive_or_split(*self._pending_ranges.pop())
 
-    def _between(self, early: datetime, late: datetime) -> None:
+    def _derive_or_split(self, early: datetime, late: datetime) -> None:
         """Derive the histories for the reclaim times between two simulated ones, `early` and `late`.
 
         That works if the two histories are equal, except that the changes which follow from the reclaim have
         moved with it. Otherwise split the range in two, so that a time in its middle is simulated.
         """
         times = self._times[bisect_right(self._times, early) : bisect_left(self._times, late)]
-        first = self._known[early][0]
-        last = self._known[late][0]
-        steps = first.history.steps(self._end)
-        later_steps = last.history.steps(self._end)
-        change = next((at for at, _ in later_steps if early < at < late), None)
-        moved = frozenset(n for n, (a, b) in enumerate(zip(steps, later_steps, strict=False)) if a[0] != b[0])
-        if (
-            change is None
-            and Shift(early, late, moved).of(steps) == later_steps
-            and (first.ignored, first.history.notices) == (last.ignored, last.history.notices)
-        ):
-            self._known |= {at: (first, Shift(early, at, moved)) for at in times}
+        early_run, _ = self._outcomes[early]
+        late_run, _ = self._outcomes[late]
+        early_steps = early_run.history.steps(self._end)
+        late_steps = late_run.history.steps(self._end)
+        change_between = next((at for at, _ in late_steps if early < at < late), None)
+        moved = _moved_indexes(early_steps, late_steps)
+        differs_only_by_shift = (
+            change_between is None
+            and Shift(early, late, moved).of(early_steps) == late_steps
+            and early_run.ignored == late_run.ignored
+            and early_run.history.notices == late_run.history.notices
+        )
+        if differs_only_by_shift:
+            self._outcomes |= {at: (early_run, Shift(early, at, moved)) for at in times}
         elif times:
-            middle = times[max(0, bisect_left(times, change) - 1) if change else len(times) // 2]
-            self._open += [(middle, late), (early, middle)]
+            if change_between:
+                split_at = times[max(0, bisect_left(times, change_between) - 1)]
+            else:
+                split_at = times[len(times) // 2]
+            self._pending_ranges += [(split_at, late), (early, split_at)]
+
+
+def _moved_indexes(early_steps: Steps, late_steps: Steps) -> frozenset[int]:
+    """Return the indexes of the steps that have different times in two histories."""
+    pairs = enumerate(zip(early_steps, late_steps, strict=False))
+    return frozenset(index for index, ((early_at, _), (late_at, _)) in pairs if early_at != late_at)

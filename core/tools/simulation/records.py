@@ -23,16 +23,22 @@ def columns_of(run: "Run") -> list[str]:
 
 def records_of(run: "Run") -> Iterator[dict[str, Any]]:
     """Yield a flat record for each phase of each machine, for CSV or pandas. A missing label is None."""
-    empty = dict.fromkeys(columns_of(run))
-    for story, phases in once_per_group(run.machines, run.groups, lambda it: _phases(it.representative)):
-        own = {**empty, "machine": story.key, "namespace": story.namespace, "name": story.name}
-        own.update((f"labels.{key}", value) for key, value in story.labels.items())
-        causes = {cause: story.with_names(cause) for cause in {phase["cause"] for phase in phases}}
+    blank_record = dict.fromkeys(columns_of(run))
+    with_phases = once_per_group(run.machines, run.groups, lambda story: _phase_records(story.representative))
+    for story, phases in with_phases:
+        machine_columns = {
+            **blank_record,
+            "machine": story.key,
+            "namespace": story.namespace,
+            "name": story.name,
+        }
+        machine_columns.update((f"labels.{key}", value) for key, value in story.labels.items())
+        causes_with_names = {cause: story.with_names(cause) for cause in {phase["cause"] for phase in phases}}
         for phase in phases:
-            yield {**own, **phase, "cause": causes[phase["cause"]]}
+            yield {**machine_columns, **phase, "cause": causes_with_names[phase["cause"]]}
 
 
-def _phases(story: "MachineStory") -> list[dict[str, Any]]:
+def _phase_records(story: "MachineStory") -> list[dict[str, Any]]:
     """Return the phases of a simulated machine as flat records, without its name and labels."""
     return [
         {

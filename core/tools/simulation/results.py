@@ -122,12 +122,12 @@ class MachineStory:
             labels=labels or {},
             end=end or (intervals[-1].end if intervals else datetime.min.replace(tzinfo=UTC)),
             source=_Source(
-                group.representative.name if group else old.representative,
-                history or old.history,
-                member or old.member,
-                shift or old.shift,
-                old.changes if changes is None else changes,
-                old.intervals if intervals is None else intervals,
+                representative=group.representative.name if group else old.representative,
+                history=history or old.history,
+                member=member or old.member,
+                shift=shift or old.shift,
+                changes=old.changes if changes is None else changes,
+                intervals=old.intervals if intervals is None else intervals,
             ),
         )
 
@@ -183,7 +183,7 @@ class MachineStory:
     def intervals(self) -> tuple[PhaseInterval, ...]:
         """The phases in order, without those of zero length."""
         given = self._source.intervals
-        return _phases(self.changes, self.end) if given is None else given
+        return _phase_intervals(self.changes, self.end) if given is None else given
 
     @property
     def notices(self) -> tuple[GivenNotice, ...]:
@@ -198,12 +198,14 @@ class MachineStory:
     @property
     def hours_active(self) -> float:
         """Hours in phase Active."""
-        return self._totals()[0]
+        hours, _ = self._totals()
+        return hours
 
     @property
     def transitions(self) -> int:
         """The number of phase changes, without the phase at the start."""
-        return self._totals()[1]
+        _, transitions = self._totals()
+        return transitions
 
     @property
     def representative(self) -> "MachineStory":
@@ -241,13 +243,13 @@ class MachineStory:
         history = self._shared_history()
         if history is None:
             spans = (it.end - it.start for it in self.intervals if it.phase is Phase.ACTIVE)
-            return sum(spans, timedelta()) / _HOUR, _transitions([it.after for it in self.changes])
-        if (key := (self.end, self._source.shift)) not in history.totals:
+            return sum(spans, timedelta()) / _HOUR, _count_transitions([it.after for it in self.changes])
+        cache_key = (self.end, self._source.shift)
+        if cache_key not in history.totals:
             steps = self._steps(history)
-            ends = [*(at for at, _ in steps[1:]), self.end]
-            spans = (end - at for (at, it), end in zip(steps, ends, strict=False) if it.after is Phase.ACTIVE)
-            history.totals[key] = sum(spans, timedelta()) / _HOUR, _transitions([it.after for _, it in steps])
-        return history.totals[key]
+            transitions = _count_transitions([step.after for _, step in steps])
+            history.totals[cache_key] = (_active_hours(steps, self.end), transitions)
+        return history.totals[cache_key]
 
 
 @attrs.frozen(kw_only=True)
@@ -319,12 +321,18 @@ class Run:
         return list(records_of(self))
 
 
-def _transitions(phases: Sequence[Phase | None]) -> int:
+def _active_hours(steps: Steps, end: datetime) -> float:
+    ends = [*(at for at, _ in steps[1:]), end]
+    spans = (until - at for (at, step), until in zip(steps, ends, strict=False) if step.after is Phase.ACTIVE)
+    return sum(spans, timedelta()) / _HOUR
+
+
+def _count_transitions(phases: Sequence[Phase | None]) -> int:
     """Count the changes in a sequence of phases. A repeated phase is no change."""
     return sum(before is not after for before, after in pairwise(phases))
 
 
-def _phases(changes: Sequence[Change], end: datetime) -> tuple[PhaseInterval, ...]:
+def _phase_intervals(changes: Sequence[Change], end: datetime) -> tuple[PhaseInterval, ...]:
     """Return the intervals between changes, without those of zero length."""
     ends = [*(change.at for change in changes[1:]), end]
     return tuple(

@@ -1,7 +1,7 @@
 """Simulate a fleet: one representative of each group, and from it the story of each machine."""
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from typing import Final
 
@@ -70,87 +70,118 @@ def simulate(
         raise InvalidSpec("end", format_instant(end), f"it must be after the start, {format_instant(start)}")
     if end - start > MAX_LENGTH:
         raise InvalidSpec("end", format_instant(end), f"simulate at most {MAX_LENGTH.days} days (ten years)")
-    events = read_script(_entries(script), fleet, start)
-    scripted = grouped((it for it in events if it.at < end), lambda it: it.machine or "")
-    groups = group_machines(fleet.machines, scripted)
+    events = read_script(_script_entries(script), fleet, start)
+    events_by_machine = grouped((it for it in events if it.at < end), lambda it: it.machine or "")
+    provider_events = events_by_machine.get("", ())
+    groups = group_machines(fleet.machines, events_by_machine)
 
-    series = {
-        group.representative.key: ReclaimSeries((scripted[it.machine.key][0].at for it in group.members), end)
+    reclaim_series = {
+        group.representative.key: ReclaimSeries(
+            (events_by_machine[it.machine.key][0].at for it in group.members), end
+        )
         for group in groups
         if is_one_reclaim(group.events) and len(group.members) > 1
     }
 
     def add_checkpoint(place: Place, now: datetime) -> None:
         """Save a machine's state, if its group has reclaims at other times that can resume from it."""
-        if place.key in series:
-            series[place.key].add_checkpoint(place, now)
+        if place.key in reclaim_series:
+            reclaim_series[place.key].add_checkpoint(place, now)
 
     def run_world(scripts: Sequence[tuple[MachineGroup, Sequence[ScriptEvent]]]) -> World:
         """Simulate one representative of each group with its events, from a checkpoint if possible."""
         representatives = attrs.evolve(fleet, machines=tuple(group.representative for group, _ in scripts))
         world = World.of(representatives, start, policy=policy, delays=delays or pace)
         world.on_settled = add_checkpoint
-        for group, own in scripts:
+        for group, group_events in scripts:
             key = group.representative.key
-            if key in series and (checkpoint := series[key].checkpoint_before(own[0].at)):
+            series = reclaim_series.get(key)
+            checkpoint = series.checkpoint_before(group_events[0].at) if series is not None else None
+            if checkpoint is not None:
                 world.places[key] = checkpoint
             world.places[key].shares_host = group.shares_host
-        world.run(end, [*scripted.get("", ()), *(event for _, own in scripts for event in own)])
+        world.run(end, [*provider_events, *(event for _, group_events in scripts for event in group_events)])
         return world
 
     world = run_world([(group, group.events) for group in groups])
-    outcomes = _outcomes(groups, scripted, series, world, run_world)
+    outcomes = _outcomes_by_machine(groups, events_by_machine, reclaim_series, world, run_world)
     places = {key: place for key, (place, _) in outcomes.items()}
-    answered = {it.target for it in scripted.get("", ()) if it.verb is Verb.ANSWER}
-    last = end - timedelta.resolution
-    warnings = unknown_answers(fleet, answered, through=last) + unknown_absences(fleet)
+    answered = {event.target for event in provider_events if event.verb is Verb.ANSWER}
+    last_instant = end - timedelta.resolution
+    warnings = unknown_answers(fleet, answered, through=last_instant) + unknown_absences(fleet)
     if events:
-        # An edit may refer to another provider.
-        machines = tuple(Machine(view=places[it.key].fake.machine) for it in fleet.machines)
-        providers = tuple(it.provider for it in world.providers.values())
-        edited = Fleet(machines=machines, providers=providers)
-        warnings += unknown_answers(edited, answered, through=last)
-        known = {key for it in (fleet, edited) for key in warnings_by_provider(it, answered, last)}
-        versions = {start: fleet.providers, **world.providers_after_edits}
-        warnings += tuple(warnings_between_edits(versions, _followers(fleet, places), answered, known))
+        warnings += _warnings_after_edits(fleet, world, places, answered, last_instant)
+    return Run(
+        start=start,
+        end=end,
+        machines=_machine_stories(groups, outcomes, end),
+        providers=_provider_stories(world, end),
+        problems=fleet.problems,
+        warnings=tuple(dict.fromkeys(warnings)),
+        script=tuple(_with_ignored_marked(events, places, end)),
+        fleet=fleet,
+    )
+
+
+def _warnings_after_edits(
+    fleet: Fleet,
+    world: World,
+    places: Mapping[str, Place],
+    answered: Collection[ProviderKey],
+    last_instant: datetime,
+) -> tuple[str, ...]:
+    """Return the warnings about providers after a script's edits, which may refer to other providers."""
+    machines = tuple(Machine(view=places[machine.key].fake.machine) for machine in fleet.machines)
+    providers = tuple(simulated.provider for simulated in world.providers.values())
+    edited = Fleet(machines=machines, providers=providers)
+    at_end = unknown_answers(edited, answered, through=last_instant)
+    already_warned = {
+        *warnings_by_provider(fleet, answered, last_instant),
+        *warnings_by_provider(edited, answered, last_instant),
+    }
+    versions = {world.start: fleet.providers, **world.providers_after_edits}
+    in_between = warnings_between_edits(versions, _count_followers(fleet, places), answered, already_warned)
+    return (*at_end, *in_between)
+
+
+def _machine_stories(
+    groups: Sequence[MachineGroup], outcomes: Mapping[str, tuple[Place, Shift | None]], end: datetime
+) -> tuple[MachineStory, ...]:
+    stories = []
+    for group in groups:
+        for member in group.members:
+            machine = member.machine
+            place, shift = outcomes[machine.key]
+            story = MachineStory(
+                namespace=machine.namespace,
+                name=machine.name,
+                provider=machine.provider_key,
+                labels=machine.labels,
+                end=end,
+                group=group,
+                member=member,
+                history=place.history,
+                shift=shift,
+            )
+            stories.append(story)
+    return tuple(sorted(stories, key=lambda story: (story.namespace, story.name)))
+
+
+def _provider_stories(world: World, end: datetime) -> tuple[ProviderStory, ...]:
     stories = [
-        MachineStory(
-            namespace=member.machine.view.metadata.namespace,
-            name=member.machine.view.metadata.name,
-            provider=member.machine.provider_key,
-            labels=member.machine.labels,
-            end=end,
-            group=group,
-            member=member,
-            history=places[member.machine.key].history,
-            shift=outcomes[member.machine.key][1],
-        )
-        for group in groups
-        for member in group.members
-    ]
-    answers = [
         ProviderStory(
             kind=kind,
             namespace=namespace,
             name=name,
             timezone=world.providers.timezone((kind, namespace, name)),
-            intervals=_answers(answering.flips, end),
+            intervals=_answer_intervals(simulated.flips, end),
         )
-        for (kind, namespace, name), answering in world.providers.items()
+        for (kind, namespace, name), simulated in world.providers.items()
     ]
-    return Run(
-        start=start,
-        end=end,
-        machines=tuple(sorted(stories, key=lambda story: (story.namespace, story.name))),
-        providers=tuple(sorted(answers, key=lambda story: (story.namespace, story.name, story.kind))),
-        problems=fleet.problems,
-        warnings=tuple(dict.fromkeys(warnings)),
-        script=tuple(_with_effects(events, places, end)),
-        fleet=fleet,
-    )
+    return tuple(sorted(stories, key=lambda story: (story.namespace, story.name, story.kind)))
 
 
-def _followers(fleet: Fleet, places: Mapping[str, Place]) -> Counter[ProviderKey]:
+def _count_followers(fleet: Fleet, places: Mapping[str, Place]) -> Counter[ProviderKey]:
     """Count the machines that have followed each provider at some time.
 
     A script may move a machine to another provider. Warnings about a provider name this count.
@@ -163,7 +194,7 @@ def _followers(fleet: Fleet, places: Mapping[str, Place]) -> Counter[ProviderKey
     )
 
 
-def _entries(script: object) -> list[object]:
+def _script_entries(script: object) -> list[object]:
     """Return the argument `script` as a list."""
     if not script:
         return []
@@ -174,37 +205,45 @@ def _entries(script: object) -> list[object]:
     return list(script)
 
 
-def _outcomes(
+def _outcomes_by_machine(
     groups: Sequence[MachineGroup],
     script: Script,
-    by_key: Mapping[str, ReclaimSeries],
+    reclaim_series: Mapping[str, ReclaimSeries],
     world: World,
     run_world: Callable[[Sequence[tuple[MachineGroup, Sequence[ScriptEvent]]]], World],
 ) -> dict[str, tuple[Place, Shift | None]]:
     """Return for each machine the simulation that stands for it, and the shift in time for its reclaim.
 
     `world` has simulated one representative of each group. If a script reclaims a group's members at
-    different times, `by_key` has these times, and `run_world` simulates as many of them as are needed. The
-    other members reuse such a history with a shift.
+    different times, `reclaim_series` has these times, and `run_world` simulates as many of them as are
+    needed. The other members reuse such a history with a shift.
     """
     outcomes: dict[str, tuple[Place, Shift | None]] = {
         it.machine.key: (world.places[group.representative.key], None)
         for group in groups
         for it in group.members
     }
-    series = [(group, by_key[key]) for group in groups if (key := group.representative.key) in by_key]
-    due = [(group, times, group.events[0].at) for group, times in series]
-    while due:
-        for group, times, at in due:
-            times.add(at, world.places[group.representative.key])
-        if due := [(group, times, times.next) for group, times, _ in due if times.next is not None]:
-            world = run_world([(group, [attrs.evolve(group.events[0], at=at)]) for group, _, at in due])
-    for group, times in series:
-        outcomes |= {it.machine.key: times[script[it.machine.key][0].at] for it in group.members}
+    reclaimed_groups = [
+        (group, reclaim_series[group.representative.key])
+        for group in groups
+        if group.representative.key in reclaim_series
+    ]
+    # Each round records what the last world has simulated, then simulates each group's next reclaim time.
+    in_round = [(group, series, group.events[0].at) for group, series in reclaimed_groups]
+    while in_round:
+        for group, series, at in in_round:
+            series.add(at, world.places[group.representative.key])
+        in_round = [(group, series, series.next) for group, series, _ in in_round if series.next is not None]
+        if in_round:
+            world = run_world([(group, [attrs.evolve(group.events[0], at=at)]) for group, _, at in in_round])
+    for group, series in reclaimed_groups:
+        for member in group.members:
+            reclaim = script[member.machine.key][0]
+            outcomes[member.machine.key] = series[reclaim.at]
     return outcomes
 
 
-def _with_effects(
+def _with_ignored_marked(
     events: Sequence[ScriptEvent], places: Mapping[str, Place], end: datetime
 ) -> Iterator[ScriptEvent]:
     """Yield the events of a script, with `ignored` set on each one that had no effect."""
@@ -217,7 +256,9 @@ def _with_effects(
             yield attrs.evolve(event, ignored="the simulation ends before it")
 
 
-def _answers(flips: Sequence[tuple[datetime, bool | None]], end: datetime) -> tuple[AnswerInterval, ...]:
+def _answer_intervals(
+    flips: Sequence[tuple[datetime, bool | None]], end: datetime
+) -> tuple[AnswerInterval, ...]:
     """Turn the instants at which a provider's answer changed (`flips`) into intervals, up to `end`."""
     ends = [*(at for at, _ in flips[1:]), end]
     return tuple(

@@ -98,18 +98,18 @@ class SimulatedProvider:
         They do if the status has changed, or a script has changed the provider. A kind that cannot be
         computed keeps its status. `members` looks up the providers that a composite refers to.
         """
-        disturbed = self.disturbed
+        was_disturbed = self.disturbed
         self.disturbed = False
         if self.logic is None:
-            self._note(now, self.verdict.active)
-            return disturbed
-        made = publish(self.logic, members, self.generation, self.status, now)
-        self.wake_at = made.wake_at
-        if made.status == self.status and not disturbed:
+            self._record_answer(now, self.verdict.active)
+            return was_disturbed
+        published = publish(self.logic, members, self.generation, self.status, now)
+        self.wake_at = published.wake_at
+        if published.status == self.status and not was_disturbed:
             return False
-        self.status = made.status
+        self.status = published.status
         self._view = None
-        self._note(now, made.answer)
+        self._record_answer(now, published.answer)
         return True
 
     def set_answer(self, now: datetime, *, active: bool | None) -> None:
@@ -118,7 +118,7 @@ class SimulatedProvider:
         self.status = ProviderStatus(active=active, last_transition_time=since)
         self._view = None
 
-    def _note(self, now: datetime, active: bool | None) -> None:  # noqa: FBT001 - a value, not a flag
+    def _record_answer(self, now: datetime, active: bool | None) -> None:  # noqa: FBT001 - a value, not a flag
         """Record a changed answer for the provider's timeline. In an outage, it counts as None."""
         active = None if self.outages else active
         if not self.flips or self.flips[-1][1] is not active:
@@ -130,61 +130,61 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
 
     def __init__(self, providers: Iterable[Provider]) -> None:
         """Prepare each provider for a simulation, with its stored status. No answer is computed yet."""
-        self._answering = {provider.key: answering(provider) for provider in providers}
+        self._by_key = {provider.key: answering(provider) for provider in providers}
         self._updated: set[ProviderKey] = set()
         self.link()
 
     def link(self) -> None:
         """Index the composites' members, update order and time zones. Call it after each edit of a spec."""
-        self._members = {namespace: self._in_namespace(namespace) for _, namespace, _ in self._answering}
-        self._users: dict[ProviderKey, list[ProviderKey]] = {}
-        self._ranks = {key: rank for rank, key in enumerate(self.members_first())}
+        self._members = {namespace: self._member_lookups(namespace) for _, namespace, _ in self._by_key}
+        self._composites_above: dict[ProviderKey, list[ProviderKey]] = {}
+        self._update_order = {key: rank for rank, key in enumerate(self.members_first())}
         self._zones: dict[ProviderKey, frozenset[str]] = {}
-        for key in self._ranks:
-            schedule = self._answering[key].schedule
-            status = self._answering[key].view.status
-            own = schedule.timezone if schedule is not None else stored_status(status).effective_timezone
-            self._zones[key] = zone_names() & {own}
+        for key in self._update_order:
+            schedule = self._by_key[key].schedule
+            status = self._by_key[key].view.status
+            own_zone = schedule.timezone if schedule is not None else stored_status(status).effective_timezone
+            self._zones[key] = zone_names() & {own_zone}
             for member in self._members_of(key):
-                self._users.setdefault(member, []).append(key)
+                self._composites_above.setdefault(member, []).append(key)
                 self._zones[key] |= self._zones.get(member, frozenset())
 
     def __getitem__(self, key: ProviderKey) -> SimulatedProvider:
-        return self._answering[key]
+        return self._by_key[key]
 
     def __iter__(self) -> Iterator[ProviderKey]:
-        return iter(self._answering)
+        return iter(self._by_key)
 
     def __len__(self) -> int:
-        return len(self._answering)
+        return len(self._by_key)
 
     def advance(self, key: ProviderKey, now: datetime) -> list[ProviderKey]:
         """Update a provider for `now`, and the composites above it. Return those whose status changed."""
-        if self._answering[key].disturbed:
-            self._members[key[1]] = self._in_namespace(key[1])
+        if self._by_key[key].disturbed:
+            self._members[key[1]] = self._member_lookups(key[1])
         # Members come first, so a composite is updated once, however many of them change.
         changed = []
-        due = [(self._ranks[key], key)]
+        heap = [(self._update_order[key], key)]
         queued = {key}
-        while due:
-            _, at = heapq.heappop(due)
-            if self.state(at, now):
-                changed.append(at)
+        while heap:
+            _, current = heapq.heappop(heap)
+            if self.state(current, now):
+                changed.append(current)
                 # A composite that has had no update yet gets its first one after all its members.
-                for user in self._updated.intersection(self._users.get(at, ())) - queued:
-                    queued.add(user)
-                    heapq.heappush(due, (self._ranks[user], user))
+                for composite in self._updated.intersection(self._composites_above.get(current, ())) - queued:
+                    queued.add(composite)
+                    heapq.heappush(heap, (self._update_order[composite], composite))
         return changed
 
     def state(self, key: ProviderKey, now: datetime) -> bool:
         """Update one provider for `now`, but no composite above it. Return whether its status changed."""
         self._updated.add(key)
-        return self._answering[key].advance(now, self._members[key[1]])
+        return self._by_key[key].advance(now, self._members[key[1]])
 
     def since(self, key: ProviderKey, now: datetime) -> datetime | None:
         """Return since when a provider has had its answer for `now`; None if unknown."""
-        logic = self._answering[key].logic
-        active = self._answering[key].status.active
+        logic = self._by_key[key].logic
+        active = self._by_key[key].status.active
         if logic is None or active is None:
             return None
         return Forecast(self._members[key[1]], now, back=True).change(logic, active)
@@ -193,11 +193,11 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         """Return the providers that a composite in this namespace can refer to."""
         return self._members[namespace]
 
-    def _in_namespace(self, namespace: str) -> Members:
+    def _member_lookups(self, namespace: str) -> Members:
         """Return the lookups with which a composite reads its members, which are in the same namespace."""
 
         def find(reference: ScheduleReference) -> SimulatedProvider | None:
-            return self._answering.get((reference.kind, namespace, reference.name))
+            return self._by_key.get((reference.kind, namespace, reference.name))
 
         def seen(reference: ScheduleReference) -> Known[ProviderView]:
             """Return what a composite would get by reading this member: its status, an outage, or Absent."""
@@ -226,27 +226,25 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
 
         The order within a reference cycle is arbitrary.
         """
-        placed: dict[ProviderKey, None] = {}
-        entered: set[ProviderKey] = set()
-        for first in self._answering:
-            pending = [first]
-            while pending:
-                key = pending[-1]
-                below = (
-                    []
-                    if key in entered
-                    else [member for member in self._members_of(key) if member not in entered]
-                )
-                entered.add(key)
-                if below:
-                    pending += below
+        ordered: dict[ProviderKey, None] = {}
+        visited: set[ProviderKey] = set()
+        for root in self._by_key:
+            stack = [root]
+            while stack:
+                key = stack[-1]
+                new_members = []
+                if key not in visited:
+                    new_members = [member for member in self._members_of(key) if member not in visited]
+                    visited.add(key)
+                if new_members:
+                    stack += new_members
                 else:
-                    placed[pending.pop()] = None
-        return list(placed)
+                    ordered[stack.pop()] = None
+        return list(ordered)
 
     def _members_of(self, key: ProviderKey) -> list[ProviderKey]:
         """Return the existing providers that the composite `key` refers to; none for another kind."""
-        return [member for member in self._answering[key].member_keys if member in self._answering]
+        return [member for member in self._by_key[key].member_keys if member in self._by_key]
 
 
 def answering(provider: Provider) -> SimulatedProvider:

@@ -45,16 +45,18 @@ class _Path:
     attributes: tuple[str, ...] = ()
 
 
-def _paths(schema: Schema, above: _Path) -> Iterator[_Path]:
+def _leaf_paths(schema: Schema, above: _Path) -> Iterator[_Path]:
     """Yield the path of each leaf field of a schema, also inside lists. `above` is the schema's own path."""
     if not (parts := (schema.item or schema).properties):
         yield above
     for name, part in parts.items():
-        yield from _paths(part, _Path((*above.names, name), (*above.attributes, part.attribute)))
+        yield from _leaf_paths(part, _Path((*above.names, name), (*above.attributes, part.attribute)))
 
 
 FIELDS: Final = {
-    ".".join(it.names): it for it in _paths(schema_of(ScheduledMachineSpec), _Path()) if it.names[0] != "kata"
+    ".".join(it.names): it
+    for it in _leaf_paths(schema_of(ScheduledMachineSpec), _Path())
+    if it.names[0] != "kata"
 }
 """Each field that a valid spec can have, by a name such as `reclaim.rejoin`."""
 
@@ -67,14 +69,14 @@ class FieldList:
 
         Only the other fields are stored: a spec that sets one of them must be simulated in full.
         """
-        self._others = [path for name, path in FIELDS.items() if name not in listed]
+        self._unlisted = [path for name, path in FIELDS.items() if name not in listed]
 
     def covers(self, spec: ScheduledMachineSpec | None) -> bool:
         """Return whether a spec sets only listed fields, so that the simulation's shortcut is right for it.
 
         A field with a default such as `30m` counts as set. One with the default false or `[]` does not.
         """
-        return not any(_has(spec, path.attributes) for path in self._others)
+        return not any(_sets_field(spec, path.attributes) for path in self._unlisted)
 
     def covers_edit(self, patch: Mapping[str, Any]) -> bool:
         """Return whether a merge patch of the spec can set only fields of this list.
@@ -82,21 +84,26 @@ class FieldList:
         Only then does the simulation's shortcut stay right after a scripted edit. Only top-level keys are
         compared, so the answer errs towards False.
         """
-        return not any(path.names[0] in patch for path in self._others)
+        return not any(path.names[0] in patch for path in self._unlisted)
 
 
-def _has(value: Any, attributes: tuple[str, ...]) -> bool:
+def _sets_field(value: Any, attributes: tuple[str, ...]) -> bool:
     """Whether a spec, or any item of a list in it, sets the field at the path `attributes`.
 
     None does not count as set, and neither does a false or empty default.
     """
     if isinstance(value, tuple):
-        return any(_has(item, attributes) for item in value)
-    if value is None or (found := getattr(value, attributes[0])) is None:
+        return any(_sets_field(item, attributes) for item in value)
+    if value is None:
         return False
-    if attributes[1:]:
-        return _has(found, attributes[1:])
-    return bool(found) or found != attrs.fields_dict(type(value))[attributes[0]].default
+    name = attributes[0]
+    rest = attributes[1:]
+    field_value = getattr(value, name)
+    if field_value is None:
+        return False
+    if rest:
+        return _sets_field(field_value, rest)
+    return bool(field_value) or field_value != attrs.fields_dict(type(value))[name].default
 
 
 GROUPED: Final = FieldList(SAME_FOR_EACH_MACHINE)

@@ -30,7 +30,7 @@ def unknown_answers(
     `scripted` are the providers whose answers a script gives. `through` is the last instant that needs an
     answer.
     """
-    return (*provider_warnings(fleet, scripted, through=through), *_pauses(fleet))
+    return (*provider_warnings(fleet, scripted, through=through), *_pause_warnings(fleet))
 
 
 def provider_warnings(
@@ -69,11 +69,11 @@ def warnings_between_edits(
         scripted: the providers whose answers the script gives.
         known: the providers that have a warning for the start or the end. They get no second one.
     """
-    named = set(known)
+    already_warned = set(known)
     for at, providers in versions.items():
         for key, text in _warnings(Providers(providers), counts, scripted, at):
-            if key not in named:
-                named.add(key)
+            if key not in already_warned:
+                already_warned.add(key)
                 yield f"between two edits of the script, {text}"
 
 
@@ -86,33 +86,26 @@ def _warnings(
     `through`. `counts` has the number of machines of each provider; if it is empty, all providers are needed.
     """
     roots = set(counts or providers)
-    abstentions = _abstentions(providers)
-    for key, composites in sorted(_needed(providers, roots).items()):
-        label = f"{key[0]} {key[1]}/{key[2]}"
+    abstentions = _abstention_times(providers)
+    for key, composites in sorted(_needed_providers(providers, roots).items()):
+        kind, namespace, name = key
+        label = f"{kind} {namespace}/{name}"
         if key not in providers:
-            yield (
-                key,
-                (
-                    f"{label} is missing, so there is no answer{_for(counts[key], composites)}; "
-                    "add its manifest, or export all kinds with `kubectl get fivespot -A -o yaml`"
-                ),
-            )
+            needed_by = _needed_by_clause(counts[key], composites)
+            remedy = "add its manifest, or export all kinds with `kubectl get fivespot -A -o yaml`"
+            yield key, f"{label} is missing, so there is no answer{needed_by}; {remedy}"
         elif providers[key].logic is None and key not in scripted:
-            yield key, f"{label} {_not_computed(providers[key])}"
+            yield key, f"{label} {_not_computed_warning(providers[key])}"
         # Each composite above a fault has that fault, too, so the top one is enough.
         elif key in roots and (fault := nesting_fault(providers, key)):
-            yield key, f"{label} never has an answer{_for(counts[key], ())}: {fault}"
+            yield key, f"{label} never has an answer{_needed_by_clause(counts[key], ())}: {fault}"
         elif key in abstentions and abstentions[key] <= through:
-            dependent = [it for it in composites if not _is_first_of(providers[it])]
-            if counts[key] or dependent or not composites:
-                yield (
-                    key,
-                    (
-                        f"{label} abstains from {format_instant(abstentions[key])}, and then has no answer"
-                        f"{_for(counts[key], dependent)}; use `then: Abstain` only in firstOf, "
-                        "before a schedule that always answers"
-                    ),
-                )
+            without_fallback = [each for each in composites if not _is_first_of(providers[each])]
+            if counts[key] or without_fallback or not composites:
+                since = format_instant(abstentions[key])
+                needed_by = _needed_by_clause(counts[key], without_fallback)
+                remedy = "use `then: Abstain` only in firstOf, before a schedule that always answers"
+                yield key, f"{label} abstains from {since}, and then has no answer{needed_by}; {remedy}"
 
 
 def nesting_fault(providers: Providers, key: ProviderKey) -> str:
@@ -121,7 +114,9 @@ def nesting_fault(providers: Providers, key: ProviderKey) -> str:
     return f"{refusal.message}; {_REMEDIES[refusal.reason]}" if refusal else ""
 
 
-def _needed(providers: Providers, roots: Collection[ProviderKey]) -> dict[ProviderKey, set[ProviderKey]]:
+def _needed_providers(
+    providers: Providers, roots: Collection[ProviderKey]
+) -> dict[ProviderKey, set[ProviderKey]]:
     """Return the roots and all providers below them, each with the composites that refer to it."""
     users: dict[ProviderKey, set[ProviderKey]] = {key: set() for key in roots}
     pending = list(users)
@@ -134,7 +129,7 @@ def _needed(providers: Providers, roots: Collection[ProviderKey]) -> dict[Provid
     return users
 
 
-def _for(machines: int, composites: Collection[ProviderKey]) -> str:
+def _needed_by_clause(machines: int, composites: Collection[ProviderKey]) -> str:
     """Return a clause that names who needs a provider, such as ` for 3 machines`; empty if none does."""
     users = {f"{kind}/{name}" for kind, _, name in composites}
     if machines:
@@ -142,7 +137,7 @@ def _for(machines: int, composites: Collection[ProviderKey]) -> str:
     return f" for {listed(users)}" if users else ""
 
 
-def _not_computed(provider: SimulatedProvider) -> str:
+def _not_computed_warning(provider: SimulatedProvider) -> str:
     """Return the warning, without its subject, that a simulation cannot compute this provider's answers."""
     verdict = provider.verdict
     effect = "its stored status counts for the whole time" if verdict.resolved else "it has no answer"
@@ -152,20 +147,20 @@ def _not_computed(provider: SimulatedProvider) -> str:
     return f"cannot be computed, so {effect}{cause}; a script of `5spot simulate` can give its answers"
 
 
-def _abstentions(providers: Providers) -> dict[ProviderKey, datetime]:
+def _abstention_times(providers: Providers) -> dict[ProviderKey, datetime]:
     """Return the instant from which each abstaining provider abstains. `firstOf` does if all members do.
 
     To abstain is to give no answer, as a manual schedule with `then: Abstain` does after its `until`.
     """
-    found: dict[ProviderKey, datetime] = {}
+    abstains_from: dict[ProviderKey, datetime] = {}
     for key in providers.members_first():
         logic = providers[key].logic
         members = providers[key].member_keys
         if isinstance(logic, Manual) and logic.until is not None and logic.then is None:
-            found[key] = logic.until
-        elif _is_first_of(providers[key]) and all(it in found for it in members):
-            found[key] = max(found[it] for it in members)
-    return found
+            abstains_from[key] = logic.until
+        elif _is_first_of(providers[key]) and all(member in abstains_from for member in members):
+            abstains_from[key] = max(abstains_from[member] for member in members)
+    return abstains_from
 
 
 def _is_first_of(provider: SimulatedProvider) -> bool:
@@ -189,12 +184,11 @@ def unknown_absences(fleet: Fleet) -> tuple[str, ...]:
     return (text,)
 
 
-def _pauses(fleet: Fleet) -> Iterator[str]:
+def _pause_warnings(fleet: Fleet) -> Iterator[str]:
     """Yield a warning for each paused Cluster: a simulation cannot know when the pause ends."""
     paused = (it.view for it in fleet.machines if it.cluster is not None and it.cluster.paused)
-    for cluster, count in Counter(
-        f"{it.metadata.namespace}/{it.intent.cluster_name}" for it in paused
-    ).items():
+    counts = Counter(f"{view.metadata.namespace}/{view.intent.cluster_name}" for view in paused)
+    for cluster, count in counts.items():
         yield (
             f"a pause keeps {counted(count, 'machine')} of Cluster {cluster} from joining or leaving "
             "for the whole time; one without a status counts as not lent"

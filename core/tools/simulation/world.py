@@ -33,7 +33,7 @@ from fivespot.core.tools.simulation.script.effects import change_machine, change
 from fivespot.core.tools.simulation.script.events import ScriptEvent, Verb
 from fivespot.core.tools.simulation.shortcuts import may_copy_windows
 
-_PASSES: Final = 64
+_MAX_RECONCILES: Final = 64
 """The most reconciles of one machine at one instant. One that still changes after that would never stop."""
 
 
@@ -56,13 +56,13 @@ class World:
     on_settled: Callable[[Place, datetime], None] = lambda _place, _at: None
     providers_after_edits: dict[datetime, Sequence[Provider]] = attrs.field(factory=dict)
     _queue: list[tuple[datetime, int, str, Any, str]] = attrs.field(factory=list)
-    _count: int = 0
+    _sequence: int = 0
     _views: dict[str, MachineView] = attrs.field(factory=dict)
-    _due: dict[str, None] = attrs.field(factory=dict)
+    _to_reconcile: dict[str, None] = attrs.field(factory=dict)
     _reconciled: dict[str, Place] = attrs.field(factory=dict)
     _hosts: Hosts = attrs.field()
-    _boundaries: dict[ProviderKey, datetime] = attrs.field(factory=dict)
-    _unplayed: Counter[str | ProviderKey] = attrs.field(factory=Counter)
+    _queued_boundaries: dict[ProviderKey, datetime] = attrs.field(factory=dict)
+    _script_events_left: Counter[str | ProviderKey] = attrs.field(factory=Counter)
 
     @_hosts.default
     def _no_hosts_yet(self) -> Hosts:
@@ -92,10 +92,12 @@ class World:
             if key is not None:
                 references.setdefault(key, []).append(machine.key)
         for sharing in by_node(fleet.machines):
-            node = node_of(sharing[0].view)
-            keys = tuple(it.key for it in sharing)
-            owner = owner_from_status(sharing[0].view, start)
-            for place in map(places.__getitem__, keys):
+            lender = sharing[0].view
+            node = node_of(lender)
+            owner = owner_from_status(lender, start)
+            keys = tuple(machine.key for machine in sharing)
+            for machine_key in keys:
+                place = places[machine_key]
                 place.fake.node = node
                 place.fake.owner = owner
                 place.same_node = keys
@@ -116,30 +118,40 @@ class World:
         The providers get their first answers, and the machines their starting phases. Then the queued events
         and those of `script` run in order of time. The results are in each machine's history.
         """
-        for event in script:
-            if event.verb is Verb.ANSWER and event.at == self.now:
-                # As for a schedule, the answer at the start has been the same for long.
-                change_provider(self.providers[event.target], event)
-            elif event.verb is Verb.PRESENT and event.at == self.now and event.machine:
-                # Otherwise the machine would begin lent, and be reclaimed at once.
-                change_machine(self.places[event.machine].fake, event)
-                self._share_node(self.places[event.machine])
-        self._unplayed.update(event.machine or event.target for event in script)
+        self._apply_starting_events(script)
+        self._script_events_left.update(event.machine or event.target for event in script)
         for key in self.providers.members_first():
             self._advance_provider(key)
         for place in self.places.values():
-            self._note_start(place)
-            self._index(place)
-        self._due.clear()
-        self._begin_up()
+            self._resume_machine(place)
+            self._reindex(place)
+        self._to_reconcile.clear()
+        self._skip_to_starting_phases()
         self._settle(key for key, place in self.places.items() if not place.has_simulated(self.now))
         for event in script:
-            self._at(event.at, "script", event)
-        while self._queue and self._queue[0][0] < end:
-            if self._queue[0][0] > self.now:
+            self._queue_event(event.at, "script", event)
+        while self._queue and self._next_event_at() < end:
+            if self._next_event_at() > self.now:
                 self._end_instant()
-            self._step()
+            self._run_next_instant()
         self.now = end
+
+    def _apply_starting_events(self, script: Sequence[ScriptEvent]) -> None:
+        """Apply the answers and the owners' visits at the very start, before the first reconcile."""
+        for event in script:
+            if event.at != self.now:
+                continue
+            if event.verb is Verb.ANSWER:
+                # As for a schedule, the answer at the start has been the same for long.
+                change_provider(self.providers[event.target], event)
+            elif event.verb is Verb.PRESENT and event.machine:
+                # Otherwise the machine would begin lent, and be reclaimed at once.
+                change_machine(self.places[event.machine].fake, event)
+                self._share_node(self.places[event.machine])
+
+    def _next_event_at(self) -> datetime:
+        """Return the time of the earliest event. The queue must not be empty."""
+        return self._queue[0][0]
 
     def _end_instant(self) -> None:
         """Offer checkpoints before the clock advances, by calling `on_settled` for the reconciled machines.
@@ -148,28 +160,28 @@ class World:
         Cluster API, because a checkpoint does not store the queue.
         """
         for key, place in self._reconciled.items():
-            if self._unplayed[key] and not place.under_way:
+            if self._script_events_left[key] and not place.pending_capi_events:
                 self.on_settled(place, self.now)
         self._reconciled.clear()
 
-    def _begin_up(self) -> None:
+    def _skip_to_starting_phases(self) -> None:
         """Bring machines without a status into the phase that their provider's long-standing answer implies.
 
         This happens without delays, and their histories begin with that phase, without a transition.
         """
         delays = self.delays
         self.delays = NO_DELAYS
-        settled = later(self.now, -(delays.provision + delays.join))
-        keys = [place.key for place in self.places.values() if self._has_been_open(place, settled)]
+        latest_join_start = later(self.now, -(delays.provision + delays.join))
+        keys = [place.key for place in self.places.values() if self._starts_settled(place, latest_join_start)]
         self._settle(keys)
-        while self._queue and self._queue[0][0] == self.now:
-            self._step()
+        while self._queue and self._next_event_at() == self.now:
+            self._run_next_instant()
         self.delays = delays
         for key in keys:
             self.places[key].history.begin_with_last()
 
-    def _has_been_open(self, place: Place, settled: datetime) -> bool:
-        """Return whether the machine has no stored status, and its provider's answer is older than `settled`.
+    def _starts_settled(self, place: Place, cutoff: datetime) -> bool:
+        """Return whether the machine has no stored status, and its provider's answer is older than `cutoff`.
 
         The age does not matter for a plain Node, and an answer of unknown age counts as old. Such a machine
         begins the simulation in its final phase, since a join would have finished by now.
@@ -180,9 +192,9 @@ class World:
             or place.provider not in self.providers
         ):
             return False
-        since = self.providers.since(place.provider, self.now)
+        answered_since = self.providers.since(place.provider, self.now)
         # A plain Node needs no time for a join.
-        return since is None or since <= settled or bool(place.same_node)
+        return answered_since is None or answered_since <= cutoff or bool(place.same_node)
 
     def seen_by(self, place_key: str) -> Known[ProviderView]:
         """Return what the provider of a machine publishes now."""
@@ -190,53 +202,53 @@ class World:
         found = self.providers.get(key) if key is not None else None
         return found.seen if found is not None else Absent(live=True)
 
-    def _step(self) -> None:
+    def _run_next_instant(self) -> None:
         """Run all events of the next instant, then reconcile the machines that they affect."""
-        self.now = self._queue[0][0]
-        touched: list[str] = []
-        while self._queue and self._queue[0][0] == self.now:
-            _, _, what, key, uid = heapq.heappop(self._queue)
-            touched += self._happen(what, key, uid)
-        self._settle(touched)
+        self.now = self._next_event_at()
+        affected: list[str] = []
+        while self._queue and self._next_event_at() == self.now:
+            _, _, kind, subject, uid = heapq.heappop(self._queue)
+            affected += self._run_event(kind, subject, uid)
+        self._settle(affected)
 
-    def _happen(self, what: str, key: Any, uid: str) -> Iterable[str]:
+    def _run_event(self, kind: str, subject: Any, uid: str) -> Iterable[str]:
         """Run one event of the queue. Return the keys of the machines that need a reconcile.
 
-        `what` is `boundary` for a provider's next change, `script` for a scripted event, `wake` for a
-        requeue, or a step of Cluster API: `provision`, `join` or `remove`. `key` is the provider, the
-        scripted event or the machine. `uid` is that of Cluster API's Machine.
+        `kind` is `boundary` for a provider's next change, `script` for a scripted event, `wake` for a
+        requeue, or a step of Cluster API. `subject` is the provider, the scripted event or the machine.
         """
-        if what == "boundary":
-            return self._advance_provider(key)
-        if what == "script":
+        if kind == "boundary":
+            return self._advance_provider(subject)
+        if kind == "script":
             try:
-                return self._play(key)
+                return self._apply_script_event(subject)
             except InvalidSpec as error:
-                raise error.below(f"script[{key.index}]") from error
-        place = self.places[key]
-        if what == "wake":
+                raise error.below(f"script[{subject.index}]") from error
+        place = self.places[subject]
+        if kind == "wake":
             if place.wake != self.now:
-                return ()
+                return ()  # the requeue was replaced or cancelled
             place.wake = None
-            return (key,)
-        place.under_way -= 1
-        if (cluster := value_of(place.fake.cluster)) is not None and cluster.paused:
+            return (subject,)
+        return self._run_capi_step(kind, place, uid)
+
+    def _run_capi_step(self, step: str, place: Place, uid: str) -> Iterable[str]:
+        """Act as Cluster API on the Machine `uid`, unless it is paused. Return the machines to reconcile."""
+        place.pending_capi_events -= 1
+        cluster = value_of(place.fake.cluster)
+        if cluster is not None and cluster.paused:
             return ()
-        if what == "provision":
+        if step == "provision":
             place.fake.provision(uid)
-            self._cluster_api(later(self.now, self.delays.join), "join", place, uid)
-        elif what == "join":
+            self._queue_capi_step(later(self.now, self.delays.join), "join", place, uid)
+        elif step == "join":
             place.fake.join(uid)
         else:
             place.fake.remove(uid)
-        return (key,)
+        return (place.key,)
 
-    def _play(self, event: ScriptEvent) -> Iterable[str]:
-        """Apply an event of the script. Return the machines that it affects.
-
-        If an edit gives a machine another provider, the machine follows that one from now on, and its history
-        records the move.
-        """
+    def _apply_script_event(self, event: ScriptEvent) -> Iterable[str]:
+        """Apply an event of the script. Return the machines that it affects."""
         if event.machine is None:
             change_provider(self.providers[event.target], event)
             if event.verb is Verb.EDIT:
@@ -249,16 +261,21 @@ class World:
             touched = [place.key]
             place.ignored.append(change_machine(place.fake, event))
             self._share_node(place)
-            self._index(place)
-            provider = Machine(view=place.fake.machine).provider_key
-            if provider is not None and provider != place.provider:
-                if place.provider is not None:
-                    self.references[place.provider].remove(place.key)
-                self.references.setdefault(provider, []).append(place.key)
-                place.provider = provider
-                place.history.moves.append((self.now, provider))
-        self._unplayed[event.machine or event.target] -= 1
+            self._reindex(place)
+            self._follow_edited_schedule(place)
+        self._script_events_left[event.machine or event.target] -= 1
         return touched
+
+    def _follow_edited_schedule(self, place: Place) -> None:
+        """If an edit has given the machine another provider, follow that one, and record the move."""
+        provider = Machine(view=place.fake.machine).provider_key
+        if provider is None or provider == place.provider:
+            return
+        if place.provider is not None:
+            self.references[place.provider].remove(place.key)
+        self.references.setdefault(provider, []).append(place.key)
+        place.provider = provider
+        place.history.moves.append((self.now, provider))
 
     def _advance_provider(self, key: ProviderKey) -> Iterable[str]:
         """Update a provider, and queue its next change. Return the machines that need a reconcile.
@@ -268,26 +285,25 @@ class World:
         """
         changed = self.providers.advance(key, self.now)
         wake_at = self.providers[key].wake_at
-        if wake_at is not None and wake_at != self._boundaries.get(key):
-            self._boundaries[key] = wake_at
-            self._at(wake_at, "boundary", key)
-        return [
-            machine
-            for provider in changed
-            for machine in self.references.get(provider, ())
-            if not self.places[machine].has_simulated(self.now)
-            and not self.places[machine].repeats(
-                self.now,
-                self.providers[provider],
-                scripted=bool(self._unplayed[provider] or self._unplayed[machine]),
-            )
-        ]
+        if wake_at is not None and wake_at != self._queued_boundaries.get(key):
+            self._queued_boundaries[key] = wake_at
+            self._queue_event(wake_at, "boundary", key)
+        to_reconcile = []
+        for provider in changed:
+            for machine in self.references.get(provider, ()):
+                place = self.places[machine]
+                if place.has_simulated(self.now):
+                    continue
+                scripted = bool(self._script_events_left[provider] or self._script_events_left[machine])
+                if not place.copy_earlier_reaction(self.now, self.providers[provider], scripted=scripted):
+                    to_reconcile.append(machine)
+        return to_reconcile
 
     def _enqueue(self, keys: Iterable[str]) -> None:
         """Mark these machines for a reconcile at this instant. Sorting makes runs repeatable."""
-        self._due.update(dict.fromkeys(sorted(keys)))
+        self._to_reconcile.update(dict.fromkeys(sorted(keys)))
 
-    def _index(self, place: Place) -> None:
+    def _reindex(self, place: Place) -> None:
         """Update the caches and the index of hosts for a changed machine, as the controller's watch does."""
         place.may_copy = may_copy_windows(place.fake.machine)
         self._views[place.key] = place.fake.machine
@@ -298,13 +314,19 @@ class World:
     def _settle(self, keys: Iterable[str]) -> None:
         """Reconcile these machines, and those that wait for their hosts, until nothing changes."""
         self._enqueue(keys)
-        while due := list(self._due):
-            for key in due:
-                place = self._reconciled[key] = self.places[key]
-                del self._due[key]
-                if all(not place.fake.gone and self._reconcile(place) for _ in range(_PASSES)):
-                    message = f"{key} did not come to rest at {self.now.isoformat()}"
-                    raise InvariantBroken(message)
+        while self._to_reconcile:
+            for key in list(self._to_reconcile):
+                place = self.places[key]
+                self._reconciled[key] = place
+                del self._to_reconcile[key]
+                self._reconcile_until_stable(place)
+
+    def _reconcile_until_stable(self, place: Place) -> None:
+        for _ in range(_MAX_RECONCILES):
+            if place.fake.gone or not self._reconcile(place):
+                return
+        message = f"{place.key} did not come to rest at {self.now.isoformat()}"
+        raise InvariantBroken(message)
 
     def _reconcile(self, place: Place) -> bool:
         """Run the controller's reconcile once, and record what it did. Return whether another one is due.
@@ -314,7 +336,7 @@ class World:
         """
         fake = place.fake
         before = place.fake.machine
-        node = place.fake.node
+        node_before = place.fake.node
         if fake.owner is not ALWAYS_AWAY:
             fake.run_agent(self.now)
         ports = FakePorts(
@@ -322,21 +344,21 @@ class World:
         )
         result = complete(ports.reconciler(self.policy).reconcile(place.key, before, place.memory))
         for decision in ports.stored:
-            place.stored(self.now, before.status, decision)
+            place.record_status(self.now, before.status, decision)
         for action in ports.performed:
-            self._follow(place, action)
-        if fake.node is not node:
+            self._queue_capi_reaction(place, action)
+        if fake.node is not node_before:
             self._share_node(place)
         if fake.gone:
             status = fake.machine.status
             text = "nothing is left"
             place.note(self.now, status.phase, None, f"Deleted: {text}", status.decided_by, text)
         if ports.stored or ports.performed or result.again:
-            self._index(place)
+            self._reindex(place)
             return True
         place.note_waiting(self.now)
-        wakes = (*map(ports.instant, result.at), fake.owner.away_at(fake.node, self.now))
-        self._wake(place, min(filter(None, wakes), default=None))
+        requeue_times = (*map(ports.instant, result.at), fake.owner.away_at(fake.node, self.now))
+        self._requeue(place, min(filter(None, requeue_times), default=None))
         return False
 
     def _share_node(self, place: Place) -> None:
@@ -348,17 +370,19 @@ class World:
                 other.fake.owner = place.fake.owner
                 self._enqueue([other.key])
 
-    def _follow(self, place: Place, action: object) -> None:
+    def _queue_capi_reaction(self, place: Place, action: object) -> None:
         """Queue Cluster API's delayed reaction if the action has created or deleted a Machine."""
         capi = place.fake.capi
         if capi is None:
             return
         if isinstance(action, Create) and action.role is Role.MACHINE:
-            self._cluster_api(later(self.now, self.delays.provision), "provision", place, capi.metadata.uid)
+            self._queue_capi_step(
+                later(self.now, self.delays.provision), "provision", place, capi.metadata.uid
+            )
         elif isinstance(action, Delete) and action.role is Role.MACHINE:
-            self._cluster_api(later(self.now, self.delays.remove), "remove", place, capi.metadata.uid)
+            self._queue_capi_step(later(self.now, self.delays.remove), "remove", place, capi.metadata.uid)
 
-    def _note_start(self, place: Place) -> None:
+    def _resume_machine(self, place: Place) -> None:
         """Record the stored phase, and continue what Cluster API was doing when the status was stored.
 
         A machine that resumes from a checkpoint only gets its pending requeue back.
@@ -367,31 +391,31 @@ class World:
         capi = place.fake.capi
         if place.has_simulated(self.now):
             if place.wake is not None:
-                self._at(place.wake, "wake", place.key)
+                self._queue_event(place.wake, "wake", place.key)
             return
         if status.phase is not None:
             place.note(self.now, None, status.phase, status.message or "", status.decided_by, check=False)
         if capi is not None and place.fake.node is None:
-            self._cluster_api(later(self.now, self.delays.provision), "provision", place, capi.metadata.uid)
+            self._queue_capi_step(
+                later(self.now, self.delays.provision), "provision", place, capi.metadata.uid
+            )
         elif capi is not None and place.fake.node is not None and not place.fake.node.ready:
-            self._cluster_api(later(self.now, self.delays.join), "join", place, capi.metadata.uid)
+            self._queue_capi_step(later(self.now, self.delays.join), "join", place, capi.metadata.uid)
 
-    def _wake(self, place: Place, at: datetime | None) -> None:
+    def _requeue(self, place: Place, at: datetime | None) -> None:
         """Queue a reconcile of the machine for `at`, in place of an earlier requeue. None does nothing."""
         if at is not None and at != place.wake:
             place.wake = at
-            self._at(at, "wake", place.key)
+            self._queue_event(at, "wake", place.key)
 
-    def _cluster_api(self, when: datetime, what: str, place: Place, uid: str) -> None:
+    def _queue_capi_step(self, when: datetime, step: str, place: Place, uid: str) -> None:
         """Queue a step of Cluster API (`provision`, `join` or `remove`) for the Machine with this `uid`."""
-        place.under_way += 1
-        self._at(when, what, place.key, uid)
+        place.pending_capi_events += 1
+        self._queue_event(when, step, place.key, uid)
 
-    def _at(self, when: datetime, what: str, key: str | ProviderKey | ScriptEvent, uid: str = "") -> None:
-        """Add an event to the queue. Events of the same instant keep their order.
-
-        `what` is the kind of event, and `key` is the machine, provider or scripted event that it concerns.
-        `uid` is that of the Machine, for a step of Cluster API.
-        """
-        self._count += 1
-        heapq.heappush(self._queue, (when, self._count, what, key, uid))
+    def _queue_event(
+        self, when: datetime, kind: str, subject: str | ProviderKey | ScriptEvent, uid: str = ""
+    ) -> None:
+        """Add an event for `_run_event` to the queue. Events of the same instant keep their order."""
+        self._sequence += 1
+        heapq.heappush(self._queue, (when, self._sequence, kind, subject, uid))

@@ -10,6 +10,7 @@ from fivespot.core.api.admission import problems_of_document, problems_of_update
 from fivespot.core.api.allowed import DEFAULT_GROUPS, AllowedGroups
 from fivespot.core.api.codec import encode
 from fivespot.core.api.kinds import scheduled_machine
+from fivespot.core.api.machine_spec import ScheduledMachineSpec
 from fivespot.core.api.merge_patch import merged
 from fivespot.core.decision.cluster_api.manifest import host_of
 from fivespot.core.decision.knowledge import Present
@@ -35,13 +36,13 @@ def change_machine(fake: FakeCluster, event: ScriptEvent) -> str:
         return "the machine is deleted"
     match event.verb:
         case Verb.RECLAIM:
-            return _request(fake, event)
+            return _request_reclaim(fake, event)
         case Verb.RELEASE:
             return _release(fake)
         case Verb.PRESENT | Verb.AWAY:
-            return _presence(fake, event)
+            return _move_owner(fake, event)
         case Verb.EDIT:
-            fake.machine = _edited(machine, event)
+            fake.machine = _edited_machine(machine, event)
             if fake.machine.intent.cluster_name != machine.intent.cluster_name:
                 fake.cluster = Present(ClusterView())
             return ""
@@ -51,13 +52,13 @@ def change_machine(fake: FakeCluster, event: ScriptEvent) -> str:
             assert_never(event.verb)
 
 
-def _presence(fake: FakeCluster, event: ScriptEvent) -> str:
+def _move_owner(fake: FakeCluster, event: ScriptEvent) -> str:
     """Let the owner arrive or leave. Return why that has no effect; empty if it has one."""
     present = event.verb is Verb.PRESENT
     spec = fake.machine.spec
     fake.owner = fake.owner.with_presence(event.index, event.at, present=present)
-    unseen = present and not (spec and spec.has_agent)
-    return f"no node agent notices the owner; give the machine spec.{AGENT_FIELDS}" if unseen else ""
+    goes_unnoticed = present and not (spec and spec.has_agent)
+    return f"no node agent notices the owner; give the machine spec.{AGENT_FIELDS}" if goes_unnoticed else ""
 
 
 def _release(fake: FakeCluster) -> str:
@@ -70,7 +71,7 @@ def _release(fake: FakeCluster) -> str:
     return ""
 
 
-def _request(fake: FakeCluster, event: ScriptEvent) -> str:
+def _request_reclaim(fake: FakeCluster, event: ScriptEvent) -> str:
     """Write a reclaim request on the Node. Return why that has no effect; empty if it has one."""
     if reclaimed(fake.machine):
         return "the machine is reclaimed already"
@@ -95,23 +96,15 @@ def edited_hosts(machine: MachineView, events: Iterable[ScriptEvent]) -> Iterato
         if any(field.endswith("Spec") or field == "node" for field in map(str, event.spec)):
             yield machine.host
             with contextlib.suppress(InvalidSpec):  # the run reports it
-                machine = _edited(machine, event)
+                machine = _edited_machine(machine, event)
             yield machine.host
 
 
-def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
+def _edited_machine(machine: MachineView, event: ScriptEvent) -> MachineView:
     """Return the machine after a scripted edit of its spec. Raise InvalidSpec if the edit is refused."""
     spec = machine.spec
     meta = machine.metadata
-    allowed = DEFAULT_GROUPS
-    if spec is not None and spec.node is None:
-        # The cluster has accepted the present groups.
-        allowed = AllowedGroups(
-            bootstrap=tuple(sorted({*allowed.bootstrap, group_of(spec.bootstrap_spec.api_version)})),
-            infrastructure=tuple(
-                sorted({*allowed.infrastructure, group_of(spec.infrastructure_spec.api_version)})
-            ),
-        )
+    allowed = _groups_allowing(spec)
     kind = scheduled_machine(allowed)
     old = {
         "apiVersion": kind.api_version,
@@ -120,7 +113,7 @@ def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
         "spec": encode(spec) if spec is not None else {},
         "status": encode(machine.status),
     }
-    new = _patched(old, event, allowed)
+    new = _patched_document(old, event, allowed)
     if problems := problems_of_update(kind, new, old):
         raise problems[0]
     metadata = attrs.evolve(meta, generation=meta.generation + 1)
@@ -131,7 +124,16 @@ def _edited(machine: MachineView, event: ScriptEvent) -> MachineView:
     return attrs.evolve(view, metadata=metadata, intent=intent, status=machine.status, host=host)
 
 
-def _patched(document: Mapping[str, Any], event: ScriptEvent, allowed: AllowedGroups) -> Any:
+def _groups_allowing(spec: ScheduledMachineSpec | None) -> AllowedGroups:
+    """Return the default API groups and those that the spec uses, since the cluster has accepted them."""
+    if spec is None or spec.node is not None:
+        return DEFAULT_GROUPS
+    bootstrap = {*DEFAULT_GROUPS.bootstrap, group_of(spec.bootstrap_spec.api_version)}
+    infrastructure = {*DEFAULT_GROUPS.infrastructure, group_of(spec.infrastructure_spec.api_version)}
+    return AllowedGroups(bootstrap=tuple(sorted(bootstrap)), infrastructure=tuple(sorted(infrastructure)))
+
+
+def _patched_document(document: Mapping[str, Any], event: ScriptEvent, allowed: AllowedGroups) -> Any:
     """Return the object after a scripted edit of its spec. Raise InvalidSpec if admission would refuse it."""
     patched = merged(document, {"spec": event.spec})
     if problems := problems_of_document(patched, allowed):
@@ -147,7 +149,7 @@ def change_provider(simulated: SimulatedProvider, event: ScriptEvent) -> None:
     """
     match event.verb:
         case Verb.EDIT:
-            body = _patched(simulated.provider.body, event, DEFAULT_GROUPS)
+            body = _patched_document(simulated.provider.body, event, DEFAULT_GROUPS)
             simulated.provider = attrs.evolve(simulated.provider, body=body)
             simulated.logic = answering(simulated.provider).logic
             simulated.generation += 1

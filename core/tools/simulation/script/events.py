@@ -61,7 +61,9 @@ class ScriptEvent:
 
     def __str__(self) -> str:
         kind, namespace, name = self.target
-        detail = {True: "active", False: "inactive", None: ", ".join(self.spec)}[self.active]
-        return f"{self.verb.value}: {self.machine or f'{kind} {namespace}/{name}'}" + (
-            f" ({detail})" if detail else ""
-        )
+        subject = self.machine or f"{kind} {namespace}/{name}"
+        detail = ", ".join(self.spec)
+        if self.active is not None:
+            detail = "active" if self.active else "inactive"
+        text = f"{self.verb.value}: {subject}"
+        return f"{text} ({detail})" if detail else text

@@ -61,7 +61,7 @@ class _Reader:
 
     def __init__(self, fleet: Fleet, start: datetime) -> None:
         """Index the fleet's objects by name, to resolve a script for a simulation that begins at `start`."""
-        self._start = self._previous = start
+        self._start = self._previous_at = start
         self._providers = Providers(fleet.providers)
         self._provider_of: dict[_Key, _Key | None] = {key: key for key in self._providers}
         for machine in fleet.machines:
@@ -82,25 +82,22 @@ class _Reader:
                 )
             yield entry
             return
-        verb = _verb(entry)
+        verb = _read_verb(entry)
         names = entry[verb.value]
-        targets = [
-            self._target(verb, name)
-            for name in (names if isinstance(names, list | tuple) and names else [names])
-        ]
-        keys = {self._provider_of[target] for target in targets}
-        zones = self._providers.timezones(key for key in keys if key is not None and key in self._providers)
-        # A query has no time zone. Its author thinks in that of the other schedules.
-        zones = zones or self._providers.timezones(self._providers)
-        at = self._previous = self._instant(entry, "at", zones, self._start)
+        if not isinstance(names, list | tuple) or not names:
+            names = [names]
+        targets = [self._resolve_target(verb, name) for name in names]
+        zones = self._zones_of(targets)
+        at = self._read_instant(entry, "at", zones, self._start)
+        self._previous_at = at
         if at < self._start:
             raise InvalidSpec(
                 "at",
                 entry["at"],
                 f"the simulation starts later, at {format_instant(self._start)}; start it earlier",
             )
-        end = self._end(entry, zones, at)
-        details = _details(verb, entry)
+        end = self._read_end(entry, zones, at)
+        details = _read_details(verb, entry)
         timezone = min(zones) if len(zones) == 1 else "UTC"
         for target in dict.fromkeys(targets):
             event = ScriptEvent(index=index, at=at, verb=verb, target=target, timezone=timezone, **details)
@@ -108,7 +105,16 @@ class _Reader:
             if end is not None:
                 yield attrs.evolve(event, at=end, verb=ENDS[verb])
 
-    def _instant(self, entry: Mapping[str, Any], field: str, zones: set[str], since: datetime) -> datetime:
+    def _zones_of(self, targets: list[_Key]) -> set[str]:
+        """Return the time zones of these objects' schedules."""
+        keys = {self._provider_of[target] for target in targets}
+        zones = self._providers.timezones(key for key in keys if key is not None and key in self._providers)
+        # A query has no time zone. Its author thinks in that of the other schedules.
+        return zones or self._providers.timezones(self._providers)
+
+    def _read_instant(
+        self, entry: Mapping[str, Any], field: str, zones: set[str], since: datetime
+    ) -> datetime:
         """Return the instant of the field `at` or `until` of an entry.
 
         Durations and weekdays count from `since`. A time of day counts from the last `at` that was read.
@@ -122,12 +128,13 @@ class _Reader:
             typed = parse_time(str(value) if isinstance(value, str | int | date) else "")
             if typed.span is None:
                 # `resolve` searches strictly after an instant, but events may share one.
-                since = later(since if typed.weekday is not None else self._previous, -timedelta.resolution)
+                earliest = since if typed.weekday is not None else self._previous_at
+                since = later(earliest, -timedelta.resolution)
             return typed.resolve(self._start, zones, after=since)
         except InvalidSpec as error:
             raise InvalidSpec(field, value, error.remedy) from error
 
-    def _end(self, entry: Mapping[str, Any], zones: set[str], at: datetime) -> datetime | None:
+    def _read_end(self, entry: Mapping[str, Any], zones: set[str], at: datetime) -> datetime | None:
         """Return when a scripted outage or owner's visit ends, by `for` or `until`; else None.
 
         `at` is its start, and `zones` are the time zones for a time without one.
@@ -136,7 +143,7 @@ class _Reader:
             if "for" in entry:
                 raise InvalidSpec("for", entry["for"], "write either `for` or `until`")
             field = "until"
-            end = self._instant(entry, "until", zones, at)
+            end = self._read_instant(entry, "until", zones, at)
         elif "for" in entry:
             field = "for"
             length = entry["for"]
@@ -153,7 +160,7 @@ class _Reader:
             )
         return end
 
-    def _target(self, verb: Verb, text: Any) -> _Key:
+    def _resolve_target(self, verb: Verb, text: Any) -> _Key:
         """Return kind, namespace and name of the object that a script calls `[KIND/][NAMESPACE/]NAME`.
 
         Only objects to which the verb applies count. Raise InvalidSpec, with advice, unless there is exactly
@@ -165,22 +172,25 @@ class _Reader:
                 text,
                 "write a name such as desk-7, floor-2/desk-7 or tbss/nights, or a list of names",
             )
-        *before, name = text.split("/")
-        named = [key for key in self._by_name.get(name, ()) if _is_named(key, before)]
-        found = [key for key in named if not self._misfit(verb, key)]
-        if len(found) == 1:
-            return found[0]
-        if found:
-            remedy = f"say which: {listed(['/'.join(key) for key in found])}"
+        *qualifiers, name = text.split("/")
+        named = [key for key in self._by_name.get(name, ()) if _matches_qualifiers(key, qualifiers)]
+        applicable = [key for key in named if not self._why_inapplicable(verb, key)]
+        if len(applicable) == 1:
+            return applicable[0]
+        if applicable:
+            remedy = f"say which: {listed(['/'.join(key) for key in applicable])}"
         elif named:
-            remedy = self._misfit(verb, named[0])
+            remedy = self._why_inapplicable(verb, named[0])
         else:
-            near = difflib.get_close_matches(name, self._by_name, n=1)
-            advice = f"did you mean {'/'.join(self._by_name[near[0]][0])}?" if near else "add its manifest"
+            similar_names = difflib.get_close_matches(name, self._by_name, n=1)
+            advice = "add its manifest"
+            if similar_names:
+                similar_key = self._by_name[similar_names[0]][0]
+                advice = f"did you mean {'/'.join(similar_key)}?"
             remedy = f"no object is called so; {advice}"
         raise InvalidSpec(verb.value, text, remedy)
 
-    def _misfit(self, verb: Verb, key: _Key) -> str:
+    def _why_inapplicable(self, verb: Verb, key: _Key) -> str:
         """Return why a verb does not apply to an object; empty if it does."""
         if key not in self._providers:
             return "this is a machine; name a provider" if verb in (Verb.UNREADABLE, Verb.ANSWER) else ""
@@ -192,16 +202,16 @@ class _Reader:
         return f"the answer of a {key[0]} follows from its spec; use `edit`" if verb is Verb.ANSWER else ""
 
 
-def _is_named(key: _Key, before: list[str]) -> bool:
+def _matches_qualifiers(key: _Key, qualifiers: list[str]) -> bool:
     """Return whether the parts before a name are the object's kind, its namespace, both, or none."""
     kind, namespace, _ = key
-    if before in ([], [namespace]):
+    if qualifiers in ([], [namespace]):
         return True
-    word = before[0].lower().partition(".")[0]
-    return _KIND_NAMES.get(word, word) == kind.lower() and before[1:] in ([], [namespace])
+    kind_word = qualifiers[0].lower().partition(".")[0]
+    return _KIND_NAMES.get(kind_word, kind_word) == kind.lower() and qualifiers[1:] in ([], [namespace])
 
 
-def _verb(entry: Any) -> Verb:
+def _read_verb(entry: Any) -> Verb:
     """Return what a script's entry does, such as `reclaim`. Raise InvalidSpec if it has unknown fields.
 
     An entry must have exactly one such verb.
@@ -220,7 +230,7 @@ def _verb(entry: Any) -> Verb:
     return Verb(verbs[0])
 
 
-def _details(verb: Verb, entry: Mapping[str, Any]) -> dict[str, Any]:
+def _read_details(verb: Verb, entry: Mapping[str, Any]) -> dict[str, Any]:
     """Validate the field that a script's verb takes, and return it as an argument for ScriptEvent."""
     if verb is Verb.RECLAIM:
         if not isinstance(reason := entry.get("reason", "requested by the script"), str):
