@@ -42,5 +42,5 @@ _BY_DECIDER: Final[Mapping[tuple[Activity, str | None], Activity]] = {
 
 def activity_of(phase: str | None, decided_by: str | None) -> Activity:
     """Return the activity for `status.phase` and `status.decidedBy`."""
-    found = _OF_PHASE.get(phase or "", Activity.UNKNOWN)
-    return _BY_DECIDER.get((found, decided_by), found)
+    by_phase = _OF_PHASE.get(phase or "", Activity.UNKNOWN)
+    return _BY_DECIDER.get((by_phase, decided_by), by_phase)

@@ -46,12 +46,13 @@ def _with_removals(last: Any, new: Any) -> Any:
     """Return `new` as a merge patch, with null at any depth for each key that only the last manifest has."""
     if not isinstance(last, Mapping) or not isinstance(new, Mapping):
         return new
-    return dict.fromkeys(last.keys() - new.keys()) | {
-        key: _with_removals(last.get(key), value)
-        for key, value in new.items()
+    patch = dict.fromkeys(last.keys() - new.keys())
+    for key, value in new.items():
         # kubectl sends a null only once.
-        if value is not None or last.get(key, True) is not None
-    }
+        is_repeated_null = value is None and key in last and last[key] is None
+        if not is_repeated_null:
+            patch[key] = _with_removals(last.get(key), value)
+    return patch
 
 
 def changes(stored: Mapping[str, Any], patch: Mapping[str, Any]) -> bool:
@@ -78,7 +79,6 @@ def after_takeover(answer: Mapping[str, Any], last: Any, manifest: Mapping[str, 
 
 def _only_removals(patch: Mapping[str, Any]) -> dict[str, Any]:
     """Return the part of a merge patch that removes fields: its nulls, at any depth."""
-    below = {key: _only_removals(value) for key, value in patch.items() if isinstance(value, Mapping)}
-    return {key: None for key, value in patch.items() if value is None} | {
-        key: value for key, value in below.items() if value
-    }
+    nulls = {key: None for key, value in patch.items() if value is None}
+    nested = {key: _only_removals(value) for key, value in patch.items() if isinstance(value, Mapping)}
+    return nulls | {key: removals for key, removals in nested.items() if removals}

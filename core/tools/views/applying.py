@@ -36,14 +36,17 @@ def namespaces_of(documents: Iterable[Document], allowed: AllowedGroups) -> list
 
     For speed, a namespace's documents are decoded only until one of them is valid.
     """
-    found: set[str] = set()
+    namespaces: set[str] = set()
     for document in documents:
         meta = document.body.get("metadata")
-        if isinstance(meta, Mapping) and (namespace := str(meta.get("namespace"))) not in found:
-            alone = Fleet.from_documents([document], allowed=allowed)
-            if alone.machines or alone.providers:
-                found.add(namespace)
-    return sorted(found)
+        if not isinstance(meta, Mapping):
+            continue
+        namespace = str(meta.get("namespace"))
+        if namespace not in namespaces:
+            decoded = Fleet.from_documents([document], allowed=allowed)
+            if decoded.machines or decoded.providers:
+                namespaces.add(namespace)
+    return sorted(namespaces)
 
 
 def applied(
@@ -64,24 +67,30 @@ def applied(
     If kubectl has recorded no earlier apply of an object, its spec is replaced, except for its switches. With
     `client_side`, none of its fields is removed then.
     """
-    machines = {_label(each): each for each in old.machines if each.view.metadata.uid}
-    providers = {each.label: each for each in old.providers if each.body["metadata"].get("uid")}
+    stored_machines = {_label(each): each for each in old.machines if each.view.metadata.uid}
+    stored_providers = {each.label: each for each in old.providers if each.body["metadata"].get("uid")}
 
     def result(document: Document) -> Document:
         """Return the object that the document's apply would store: from its dry run, or merged offline."""
         label = object_label(document.body)
         if answers and label in answers:
             return attrs.evolve(document, body=answers[label])
-        if label in machines:
-            return _merged_with(document, _manifest(machines[label]), client_side=client_side)
-        if label in providers:
-            return _merged_with(document, providers[label].body, client_side=client_side)
+        if label in stored_machines:
+            return _merged_with(document, _manifest_of(stored_machines[label]), client_side=client_side)
+        if label in stored_providers:
+            return _merged_with(document, stored_providers[label].body, client_side=client_side)
         return document
 
     new = Fleet.from_documents(map(result, documents), allowed=allowed)
     kept = Fleet() if prune else old
-    all_machines = (*kept.machines, *(_machine(each, machines.get(_label(each))) for each in new.machines))
-    all_providers = (*kept.providers, *(_provider(each, providers.get(each.label)) for each in new.providers))
+    all_machines = (
+        *kept.machines,
+        *(_machine_after_apply(each, stored_machines.get(_label(each))) for each in new.machines),
+    )
+    all_providers = (
+        *kept.providers,
+        *(_provider_after_apply(each, stored_providers.get(each.label)) for each in new.providers),
+    )
     return attrs.evolve(
         new,
         problems=(*new.problems, *_refused_edits(new, old)),
@@ -95,19 +104,24 @@ def stored_objects(fleet: Fleet) -> dict[str, Callable[[], Mapping[str, Any]]]:
 
     Building all objects at once would take much memory.
     """
-    machines = {_label(each): partial(_manifest, each) for each in fleet.machines}
+    machines = {_label(each): partial(_manifest_of, each) for each in fleet.machines}
     return {**machines, **{each.label: partial(dict, each.body) for each in fleet.providers}}
 
 
 def applied_pauses(documents: Iterable[Document]) -> Pauses:
     """Return the Clusters whose manifests set `spec.paused`. Other manifests do not change a pause."""
-    found = Pauses()
+    pauses = Pauses()
     for body in (each.body for each in documents):
         spec = body.get("spec")
-        of_capi = str(body.get("apiVersion")).startswith(f"{CAPI_GROUP}/")
-        if of_capi and body.get("kind") == "Cluster" and isinstance(spec, Mapping) and "paused" in spec:
-            found.add("Cluster", body)
-    return found
+        is_of_cluster_api = str(body.get("apiVersion")).startswith(f"{CAPI_GROUP}/")
+        if (
+            is_of_cluster_api
+            and body.get("kind") == "Cluster"
+            and isinstance(spec, Mapping)
+            and "paused" in spec
+        ):
+            pauses.add("Cluster", body)
+    return pauses
 
 
 def provider_spec(provider: Provider) -> object:
@@ -126,8 +140,8 @@ def _refused_edits(new: Fleet, old_fleet: Fleet) -> Iterator[Problem]:
             continue
         # The rules of `spec.node` need no status, so they hold for two manifests, too.
         if old.view.metadata.uid or old.view.intent.node_name or machine.view.intent.node_name:
-            before = {**_manifest(old), "status": encode(old.view.status)}
-            for error in problems_of_update(SCHEDULED_MACHINE, _manifest(machine), before):
+            before = {**_manifest_of(old), "status": encode(old.view.status)}
+            for error in problems_of_update(SCHEDULED_MACHINE, _manifest_of(machine), before):
                 yield machine.origin.problem(_label(machine), error)
 
 
@@ -135,7 +149,7 @@ def _label(machine: Machine) -> str:
     return f"{MACHINE_KIND} {machine.key}"
 
 
-def _manifest(machine: Machine) -> Mapping[str, Any]:
+def _manifest_of(machine: Machine) -> Mapping[str, Any]:
     """Rebuild a decoded machine's labels, annotations and spec as JSON, to merge or compare an apply.
 
     Of an invalid spec, only `enabled` and `killSwitch` are known.
@@ -163,7 +177,7 @@ def _merged_with(document: Document, stored: Mapping[str, Any], *, client_side: 
     return attrs.evolve(document, body=merged(stored, apply_patch(last, document.body)))
 
 
-def _machine(new: Machine, stored: Machine | None) -> Machine:
+def _machine_after_apply(new: Machine, stored: Machine | None) -> Machine:
     """Return the new machine with the status, identity and pause state of the stored one, if any."""
     if stored is None:
         return new
@@ -176,7 +190,7 @@ def _machine(new: Machine, stored: Machine | None) -> Machine:
     )
 
 
-def _provider(new: Provider, stored: Provider | None) -> Provider:
+def _provider_after_apply(new: Provider, stored: Provider | None) -> Provider:
     """Return the new provider with the stored one's status; an edited spec also increases its generation."""
     if stored is None:
         return new

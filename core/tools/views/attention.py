@@ -23,24 +23,28 @@ def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
     No result quotes a refused value, which may be a secret such as a key.
     """
     machines = [each.view for each in fleet.machines]
-    known = _providers(fleet)
-    providers = [each for each in checks.providers(known, now) if each.level is not CheckLevel.OK]
+    needed = _needed_providers(fleet)
+    provider_problems = [each for each in checks.providers(needed, now) if each.level is not CheckLevel.OK]
     # A provider without an answer is one finding, not also one for its machines.
-    repeated = _unresolved_reasons(machines) if providers else set()
-    repeated.add(fleet_health.HELD)  # `_awaiting_release` has a shorter text
-    found = [
+    covered_subjects = _unresolved_reasons(machines) if provider_problems else set()
+    covered_subjects.add(fleet_health.HELD)  # `_awaiting_release` has a shorter text
+    results = [
         *(
             warning(
                 each.object, f"{each.field} cannot be read, so the forecast may be wrong".strip(), each.remedy
             )
             for each in fleet.problems
         ),
-        *providers,
-        *_invalid(machines),
-        *(each for each in fleet_health.problems(fleet.machines, known, now) if each.subject not in repeated),
+        *provider_problems,
+        *_invalid_specs(machines),
+        *(
+            each
+            for each in fleet_health.problems(fleet.machines, needed, now)
+            if each.subject not in covered_subjects
+        ),
         *_awaiting_release(machines),
     ]
-    return tuple(sorted(checks.shortened(found), key=lambda each: each.level is not CheckLevel.FAILED))
+    return tuple(sorted(checks.shortened(results), key=lambda each: each.level is not CheckLevel.FAILED))
 
 
 def holdups(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
@@ -48,26 +52,27 @@ def holdups(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
 
     `5spot explain` shows them, because its result may then differ from what happens in the cluster.
     """
-    known = _providers(fleet)
-    answering_now = {key: each for key, each in known.items() if verdict_of(each, key[1]).resolved}
-    late = (each for each in checks.providers(answering_now, now) if each.level is not CheckLevel.OK)
+    needed = _needed_providers(fleet)
+    answering_now = {key: each for key, each in needed.items() if verdict_of(each, key[1]).resolved}
+    overdue = (each for each in checks.providers(answering_now, now) if each.level is not CheckLevel.OK)
     subjects = (fleet_health.OUTDATED, reasons.LENT_TOO_LONG, reasons.PAUSED)
-    found = fleet_health.problems(fleet.machines, known, now)
-    return (*late, *(each for each in found if each.subject in subjects))
+    problems = fleet_health.problems(fleet.machines, needed, now)
+    return (*overdue, *(each for each in problems if each.subject in subjects))
 
 
-def _providers(fleet: Fleet) -> checks.Providers:
+def _needed_providers(fleet: Fleet) -> checks.Providers:
     """Return the providers that machines need, without the kinds that the user may not read."""
     views: dict[object, Known[ProviderView]] = {
         each.key: Present(answering(each).view) for each in fleet.providers
     }
     unreadable = {problem.object for problem in fleet.problems}
-    return {
-        (machine.view.metadata.namespace, reference): views.get(machine.provider_key, Absent(live=True))
-        for machine in fleet.machines
-        if (reference := machine.view.intent.schedule) is not None and reference.kind not in unreadable
-        if not is_switched_off(machine.view)
-    }
+    needed: dict[checks.ProviderKey, Known[ProviderView]] = {}
+    for machine in fleet.machines:
+        reference = machine.view.intent.schedule
+        if reference is None or reference.kind in unreadable or is_switched_off(machine.view):
+            continue
+        needed[machine.namespace, reference] = views.get(machine.provider_key, Absent(live=True))
+    return needed
 
 
 def _unresolved_reasons(machines: Sequence[MachineView]) -> set[str | None]:
@@ -77,17 +82,17 @@ def _unresolved_reasons(machines: Sequence[MachineView]) -> set[str | None]:
     return {spot.reason for spot in spots if spot and not spot.resolved} - {reasons.PROVIDER_UNREADABLE}
 
 
-def _grade(reason: str) -> CheckLevel:
+def _level_of_reason(reason: str) -> CheckLevel:
     """Return whether a condition's reason counts as a failure or as a warning."""
     return checks.level_of(reasons.row_of(reason).severity)
 
 
-def _invalid(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
+def _invalid_specs(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
     """Yield a check result for the first invalid field of each machine, without its possibly secret value."""
     for machine in machines:
         for problem in machine.problems[:1]:
             yield CheckResult(
-                _grade(reasons.REFERENCES_INVALID),
+                _level_of_reason(reasons.REFERENCES_INVALID),
                 machine.metadata.key,
                 f"{problem.field} is invalid",
                 problem.remedy,
@@ -104,4 +109,4 @@ def _awaiting_release(machines: Sequence[MachineView]) -> Iterator[CheckResult]:
     for each in findings_of(remarks, fleet_health.HELD):
         message = sentence(each, glue=" ")
         fix = for_each(each.machines, release_command)
-        yield CheckResult(_grade(fleet_health.HELD), "Reclaimed", message, fix, each.machines)
+        yield CheckResult(_level_of_reason(fleet_health.HELD), "Reclaimed", message, fix, each.machines)

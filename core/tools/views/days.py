@@ -63,9 +63,11 @@ def local_days(start: datetime, end: datetime, timezone: str) -> tuple[Day, ...]
 
 def offsets(days: Iterable[Day]) -> Iterator[tuple[datetime, timedelta]]:
     """Yield the zone's offset from UTC: at the start of the first day, and from each clock change on."""
-    last = None
+    previous_offset = None
     for day in days:
-        for at in day.local_steps() if day.clock_change else [day.start.astimezone(zone(day.timezone))]:
-            if (offset := at.utcoffset() or timedelta()) != last:
+        samples = day.local_steps() if day.clock_change else [day.start.astimezone(zone(day.timezone))]
+        for at in samples:
+            offset = at.utcoffset() or timedelta()
+            if offset != previous_offset:
                 yield at, offset
-                last = offset
+                previous_offset = offset

@@ -8,7 +8,7 @@ import attrs
 
 from fivespot.core.text import listed
 from fivespot.core.tools.calendar.intervals import Interval, hours_of, merged, within, without
-from fivespot.core.tools.explanation import verdicts
+from fivespot.core.tools.explanation import Explanation, verdicts
 from fivespot.core.tools.fleet import Fleet, Machine
 from fivespot.core.tools.remarks import grouped
 from fivespot.core.tools.simulation.delays import NO_DELAYS
@@ -124,30 +124,37 @@ def compare(
     of `5spot diff`. It also has the edited fields, the effects that depend on answers which cannot be
     computed or on absent owners, and the changes that a pause delays.
     """
-    found = _with_edits(_compare(old, new, start, end, timezone), old, new)
-    found = attrs.evolve(found, possible=_possible(old, new, found))
+    difference = _with_edits(_compare_lent_time(old, new, start, end, timezone), old, new)
+    difference = attrs.evolve(difference, possible=_effects_of_other_answers(old, new, difference))
     if old.awaits_owners or new.awaits_owners:
-        found = _if_owners_are_away(found, new)
-    machines = {each.key: each for each in (*old.machines, *new.machines)}
-    paused = {key: each.paused_by for key, each in sorted(machines.items()) if each.paused_by}
-    # A pause does not keep the kill switch from closing a plain Node.
-    intents = {key: machines[key].view.intent for key in paused}
-    paused = {
-        key: by for key, by in paused.items() if not (intents[key].node_name and intents[key].kill_switch)
-    }
+        difference = _if_owners_are_away(difference, new)
+    return _with_pauses(difference, old, new, timezone)
+
+
+def _with_pauses(difference: Difference, old: Fleet, new: Fleet, timezone: str | None) -> Difference:
+    """Return the difference with the changes of paused machines moved to `after_pause`."""
+    machines = {machine.key: machine for machine in (*old.machines, *new.machines)}
+    paused = {key: machine for key, machine in sorted(machines.items()) if _pause_delays(machine)}
     if not paused:
-        return found
-    later = _compare(_unpaused(old), _unpaused(new), start, end, timezone)
-    changed = {*later.leaving, *later.joining, *(key for shift in later.shifts for key in shift.machines)}
-    leaves = {key: why for key, why in found.leaving.items() if key not in paused}
-    for key in found.leaving.keys() & paused.keys():
-        if intents[key].kill_switch:
-            leaves[key] = f"{found.leaving[key]}; its pods stop, but its Node stays until the pause ends"
-    return attrs.evolve(
-        found,
-        leaving=dict(sorted(leaves.items())),
-        after_pause={key: f"paused by {by}" for key, by in paused.items() if key in changed},
-    )
+        return difference
+    unpaused = _compare_lent_time(_unpaused(old), _unpaused(new), difference.start, difference.end, timezone)
+    changed = {*unpaused.leaving, *unpaused.joining}
+    for shift in unpaused.shifts:
+        changed.update(shift.machines)
+    leaving_now = {}
+    for key, why in sorted(difference.leaving.items()):
+        if key not in paused:
+            leaving_now[key] = why
+        elif paused[key].view.intent.kill_switch:
+            leaving_now[key] = f"{why}; its pods stop, but its Node stays until the pause ends"
+    after_pause = {key: f"paused by {machine.paused_by}" for key, machine in paused.items() if key in changed}
+    return attrs.evolve(difference, leaving=leaving_now, after_pause=after_pause)
+
+
+def _pause_delays(machine: Machine) -> bool:
+    """Whether a pause delays the machine's changes. The kill switch closes a plain Node despite a pause."""
+    intent = machine.view.intent
+    return bool(machine.paused_by) and not (intent.node_name and intent.kill_switch)
 
 
 def shared_hosts(machines: Iterable[Machine], compared: Collection[str]) -> Iterator[str]:
@@ -171,43 +178,46 @@ def shared_hosts(machines: Iterable[Machine], compared: Collection[str]) -> Iter
         yield f"{listed(sorted(keys))} name the same {shared}: {effect}; correct or delete one"
 
 
-def _if_owners_are_away(found: Difference, new: Fleet) -> Difference:
+def _if_owners_are_away(difference: Difference, new: Fleet) -> Difference:
     """Move the machines with `awayFor` from `joining` to `possible`: they join only if the owner is away."""
-    waiting = {
-        each.key: f"if its owner has been away for {away_for.text}: joins {_NOW}"
-        for each in new.machines
-        if each.key in found.joining and (away_for := each.view.intent.away_for) is not None
-    }
-    joining = {key: why for key, why in found.joining.items() if key not in waiting}
-    possible = dict(sorted({**waiting, **found.possible}.items()))
-    return attrs.evolve(found, joining=joining, possible=possible, awaits_owners=True)
+    waiting = {}
+    for machine in new.machines:
+        away_for = machine.view.intent.away_for
+        if away_for is not None and machine.key in difference.joining:
+            waiting[machine.key] = f"if its owner has been away for {away_for.text}: joins {_NOW}"
+    joining = {key: why for key, why in difference.joining.items() if key not in waiting}
+    possible = dict(sorted({**waiting, **difference.possible}.items()))
+    return attrs.evolve(difference, joining=joining, possible=possible, awaits_owners=True)
 
 
-def _possible(old: Fleet, new: Fleet, found: Difference) -> dict[str, str]:
+def _effects_of_other_answers(old: Fleet, new: Fleet, difference: Difference) -> dict[str, str]:
     """Return the effects on each machine that occur only with other answers of providers.
 
-    `found` knows at most one answer of each provider that cannot be computed. This tries the others.
+    `difference` knows at most one answer of each provider that cannot be computed. This tries the others.
     """
-    known = _effects(found)
+    certain_effects = _effects_in_words(difference)
     possible = dict[str, str]()
-    for each in scenarios(_unpaused(old), _unpaused(new)):
-        for key, effect in _effects(_compare(each.old, each.new, found.start, found.end, "UTC")).items():
-            if effect != known.get(key) and (
-                key not in possible or (_NOW in effect and _NOW not in possible[key])
-            ):
-                possible[key] = f"if {each.condition(key)}: {effect}"
-        if found.edited:
-            many = (key for key, unknowns in each.unknowns.items() if len(unknowns) > MOST_COMBINED)
-            possible = dict.fromkeys(many, "too many unknown answers to compare all combinations") | possible
+    for scenario in scenarios(_unpaused(old), _unpaused(new)):
+        in_scenario = _compare_lent_time(scenario.old, scenario.new, difference.start, difference.end, "UTC")
+        for key, effect in _effects_in_words(in_scenario).items():
+            if effect == certain_effects.get(key):
+                continue
+            # The first effect is kept, unless a later one is immediate and the first is not.
+            if key not in possible or (_NOW in effect and _NOW not in possible[key]):
+                possible[key] = f"if {scenario.condition(key)}: {effect}"
+        if difference.edited:
+            for key, unknowns in scenario.unknowns.items():
+                if len(unknowns) > MOST_COMBINED:
+                    possible.setdefault(key, "too many unknown answers to compare all combinations")
     return dict(sorted(possible.items()))
 
 
-def _effects(found: Difference) -> dict[str, str]:
+def _effects_in_words(difference: Difference) -> dict[str, str]:
     """Return the effect on each changed machine in words, such as `leaves right now, loses 2.0 h`."""
-    parts = {key: [f"leaves {_NOW}"] for key in found.leaving} | {
-        key: [f"joins {_NOW}"] for key in found.joining
+    parts = {key: [f"leaves {_NOW}"] for key in difference.leaving} | {
+        key: [f"joins {_NOW}"] for key in difference.joining
     }
-    for shift in found.shifts:
+    for shift in difference.shifts:
         spans = (("gains", shift.gained), ("loses", shift.lost))
         hours = [f"{verb} {hours_of(each):,.1f} h" for verb, each in spans if each]
         for key in shift.machines:
@@ -215,7 +225,7 @@ def _effects(found: Difference) -> dict[str, str]:
     return {key: ", ".join(each) for key, each in parts.items()}
 
 
-def _with_edits(found: Difference, old: Fleet, new: Fleet) -> Difference:
+def _with_edits(difference: Difference, old: Fleet, new: Fleet) -> Difference:
     """Return the difference with what the manifests show without a simulation.
 
     That is the edited fields and labels, the added and removed schedules, and the protections that owners
@@ -223,9 +233,9 @@ def _with_edits(found: Difference, old: Fleet, new: Fleet) -> Difference:
     """
     fields = edited_fields(old, new)
     losses, other_times = compare_protection(old, new)
-    before, after = ({it.label for it in fleet.providers} for fleet in (old, new))
+    before, after = ({provider.label for provider in fleet.providers} for fleet in (old, new))
     return attrs.evolve(
-        found,
+        difference,
         fields=fields,
         edited=edited_specs(fields),
         relabelled=dict(relabelled(fields)),
@@ -248,43 +258,60 @@ def _unpaused(fleet: Fleet) -> Fleet:
     return attrs.evolve(fleet, machines=tuple(machines))
 
 
-def _compare(old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: str | None) -> Difference:
+def _compare_lent_time(
+    old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: str | None
+) -> Difference:
     """Simulate both fleets once, and return the differences in lent time, without those in fields."""
-    before, was = _outcome(old, start, end)
-    after, will_be = _outcome(new, start, end)
-    if held := held_answers(was, will_be):
-        after, will_be = _outcome(with_answers(new, held), start, end)
+    old_timelines, old_targets = _forecast(old, start, end)
+    new_timelines, new_targets = _forecast(new, start, end)
+    if held := held_answers(old_targets, new_targets):
+        new_timelines, new_targets = _forecast(with_answers(new, held), start, end)
     # A wanted machine may wait for its host, and a paused one stays as it is.
-    lent = _lent_at(start, before)
-    will_be_lent = _lent_at(start, after)
-    stays = {key for key, it in was.items() if key in will_be_lent or (it.target.up and key not in lent)}
-    pairs = grouped(sorted(before.keys() | after.keys()), lambda key: (before.get(key), after.get(key)))
-    shifts = {pair: shift for pair, keys in pairs.items() if (shift := _shift(*pair, keys))}
-    timezone = timezone or main_zone(each for pair in shifts or pairs for each in pair if each is not None)
+    lent_now = _lent_at(start, old_timelines)
+    will_be_lent = _lent_at(start, new_timelines)
+    stays = {
+        key
+        for key in old_targets
+        if key in will_be_lent or (old_targets[key].target.up and key not in lent_now)
+    }
+    keys_by_pair = grouped(
+        sorted(old_timelines.keys() | new_timelines.keys()),
+        lambda key: (old_timelines.get(key), new_timelines.get(key)),
+    )
+    shifts = {}
+    for pair, keys in keys_by_pair.items():
+        if shift := _gain_and_loss(*pair, keys):
+            shifts[pair] = shift
+    if not timezone:
+        relevant_pairs = shifts or keys_by_pair
+        timezone = main_zone(timeline for pair in relevant_pairs for timeline in pair if timeline is not None)
     return Difference(
         start=start,
         end=end,
         timezone=timezone,
-        leaving={key: why for key, why in leaving(was, will_be).items() if key not in stays},
-        joining={key: will_be[key].target.why for key in sorted(will_be_lent - lent)},
-        added=tuple(sorted(after.keys() - before.keys())),
-        removed=tuple(sorted(before.keys() - after.keys())),
+        leaving={key: why for key, why in leaving(old_targets, new_targets).items() if key not in stays},
+        joining={key: new_targets[key].target.why for key in sorted(will_be_lent - lent_now)},
+        added=tuple(sorted(new_timelines.keys() - old_timelines.keys())),
+        removed=tuple(sorted(old_timelines.keys() - new_timelines.keys())),
         warnings=unknown_answers(new, through=end - timedelta.resolution),
-        hours_before=machine_hours(dict.fromkeys(before.values())),
-        hours_after=machine_hours(dict.fromkeys(after.values())),
+        hours_before=machine_hours(dict.fromkeys(old_timelines.values())),
+        hours_after=machine_hours(dict.fromkeys(new_timelines.values())),
         shifts=tuple(shifts.values()),
         days=tuple(_changed_days(list(shifts.values()), local_days(start, end, timezone))),
     )
 
 
-def _outcome(fleet: Fleet, start: datetime, end: datetime) -> tuple[dict[str, Timeline], Explained]:
+def _forecast(fleet: Fleet, start: datetime, end: datetime) -> tuple[dict[str, Timeline], Explained]:
     """Return the timeline of each machine, and whether and why it is wanted at `start`."""
     # Without delays, the times of a difference are the times in the schedules.
     run = simulate(fleet, start=start, end=end, delays=NO_DELAYS)
-    groups = {group[0].key: [it.key for it in group] for group in run.groups}
-    first = attrs.evolve(fleet, machines=tuple(it for it in fleet.machines if it.key in groups))
-    wanted = {key: verdict for verdict in verdicts(first, start) for key in groups[verdict.machine]}
-    return {key: group for group in timelines(run) for key in group.machines}, dict(sorted(wanted.items()))
+    keys_by_first = {group[0].key: [story.key for story in group] for group in run.groups}
+    first_machines = tuple(machine for machine in fleet.machines if machine.key in keys_by_first)
+    explanations: dict[str, Explanation] = {}
+    for explanation in verdicts(attrs.evolve(fleet, machines=first_machines), start):
+        explanations.update(dict.fromkeys(keys_by_first[explanation.machine], explanation))
+    timeline_by_key = {key: timeline for timeline in timelines(run) for key in timeline.machines}
+    return timeline_by_key, dict(sorted(explanations.items()))
 
 
 def _lent_at(at: datetime, machines: Mapping[str, Timeline]) -> set[str]:
@@ -293,9 +320,12 @@ def _lent_at(at: datetime, machines: Mapping[str, Timeline]) -> set[str]:
     return {key for key, timeline in machines.items() if timeline in lent}
 
 
-def _shift(before: Timeline | None, after: Timeline | None, machines: Sequence[str]) -> GainAndLoss | None:
+def _gain_and_loss(
+    before: Timeline | None, after: Timeline | None, machines: Sequence[str]
+) -> GainAndLoss | None:
     """Return the lent time that these machines gain and lose between two timelines; None if equal."""
-    old, new = (each.spans(Activity.LENT) if each is not None else () for each in (before, after))
+    old = before.spans(Activity.LENT) if before is not None else ()
+    new = after.spans(Activity.LENT) if after is not None else ()
     if old == new:
         return None
     return GainAndLoss(

@@ -4,7 +4,7 @@ The result is posted in pull requests, so an `Edit` has no value that may be a s
 """
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from datetime import datetime
 from itertools import zip_longest
 from types import NoneType
@@ -23,6 +23,7 @@ from fivespot.core.values import TextEnum
 
 HIDDEN: Final = "(hidden)"
 _LABELS: Final = "metadata.labels"
+_ANNOTATIONS: Final = "metadata.annotations"
 _OPEN: Final = Schema(type=Type.OPEN)
 _TEXTS: Final = Schema(type=Type.MAP, item=Schema(type=Type.STRING))
 _MAPPING: Final = (Mapping, NoneType)
@@ -54,18 +55,17 @@ Edits = Mapping[tuple[str, str], tuple[Edit, ...]]
 
 def edited_fields(old: Fleet, new: Fleet) -> Edits:
     """Return the edits of spec, labels and annotations, for the machines and providers that both have."""
-    machines = {it.key: it for it in old.machines}
-    providers = {it.key: it for it in old.providers}
-    found = {
-        (MACHINE_KIND, it.key): tuple(_of_machine(machines[it.key], it))
-        for it in new.machines
-        if it.key in machines
-    } | {
-        (it.kind, f"{it.namespace}/{it.name}"): tuple(_of_provider(providers[it.key], it))
-        for it in new.providers
-        if it.key in providers
-    }
-    return {key: found[key] for key in sorted(found) if found[key]}
+    old_machines = {it.key: it for it in old.machines}
+    old_providers = {it.key: it for it in old.providers}
+    edits = {}
+    for machine in new.machines:
+        if machine.key in old_machines:
+            edits[MACHINE_KIND, machine.key] = tuple(_machine_edits(old_machines[machine.key], machine))
+    for provider in new.providers:
+        if provider.key in old_providers:
+            name = f"{provider.namespace}/{provider.name}"
+            edits[provider.kind, name] = tuple(_provider_edits(old_providers[provider.key], provider))
+    return {key: edits[key] for key in sorted(edits) if edits[key]}
 
 
 def edited_specs(edits: Edits) -> tuple[str, ...]:
@@ -77,13 +77,20 @@ def edited_specs(edits: Edits) -> tuple[str, ...]:
 
 def relabelled(edits: Edits) -> Iterator[tuple[str, str]]:
     """Yield each machine whose labels differ, with the changes: `-floor=2 +floor=3`."""
-    for (kind, name), each in edits.items():
-        if kind == MACHINE_KIND and (labels := [it for it in each if it.label]):
-            sides = (side for it in labels for side in ((f"-{it.label}", it.old), (f"+{it.label}", it.new)))
-            yield name, " ".join(f"{key}={value}" for key, value in sides if value is not None)
+    for (kind, name), object_edits in edits.items():
+        label_edits = [edit for edit in object_edits if edit.label]
+        if kind != MACHINE_KIND or not label_edits:
+            continue
+        changes = []
+        for edit in label_edits:
+            if edit.old is not None:
+                changes.append(f"-{edit.label}={edit.old}")
+            if edit.new is not None:
+                changes.append(f"+{edit.label}={edit.new}")
+        yield name, " ".join(changes)
 
 
-def _of_machine(old: Machine, new: Machine) -> Iterator[Edit]:
+def _machine_edits(old: Machine, new: Machine) -> Iterator[Edit]:
     """Yield the edits of a machine's spec, labels and annotations. An invalid spec is not compared."""
     before = old.view
     after = new.view
@@ -91,10 +98,11 @@ def _of_machine(old: Machine, new: Machine) -> Iterator[Edit]:
         yield from _edits(schema_of(ScheduledMachineSpec), "spec", before.spec, after.spec)
     elif before.spec is not after.spec:
         yield Edit("spec", *("valid" if it.spec else "invalid, so not compared" for it in (before, after)))
-    yield from _of_metadata(*((it.metadata.labels, it.metadata.annotations) for it in (before, after)))
+    yield from _metadata_edits(_LABELS, before.metadata.labels, after.metadata.labels)
+    yield from _metadata_edits(_ANNOTATIONS, before.metadata.annotations, after.metadata.annotations)
 
 
-def _of_provider(old: Provider, new: Provider) -> Iterator[Edit]:
+def _provider_edits(old: Provider, new: Provider) -> Iterator[Edit]:
     """Yield the edits of a provider's spec, labels and annotations.
 
     A spec that cannot be decoded, such as a third party's, is compared without a schema, which hides its
@@ -106,17 +114,16 @@ def _of_provider(old: Provider, new: Provider) -> Iterator[Edit]:
         yield from _edits(schema_of(cast("type", type(after))), "spec", before, after)
     elif before != after:
         yield from _edits(_OPEN, "spec", old.body.get("spec"), new.body.get("spec"))
-    metadata = (it.body["metadata"] for it in (old, new))
-    yield from _of_metadata(*((it.get("labels") or {}, it.get("annotations") or {}) for it in metadata))
+    old_meta = old.body["metadata"]
+    new_meta = new.body["metadata"]
+    for path, key in ((_LABELS, "labels"), (_ANNOTATIONS, "annotations")):
+        yield from _metadata_edits(path, old_meta.get(key) or {}, new_meta.get(key) or {})
 
 
-def _of_metadata(old: Sequence[Mapping[str, str]], new: Sequence[Mapping[str, str]]) -> Iterator[Edit]:
-    """Yield the edits of labels and annotations. `old` and `new` are each a pair of these two mappings."""
-    if old == new:
-        return
-    for path, before, after in zip((_LABELS, "metadata.annotations"), old, new, strict=True):
-        # kubectl's copy of the manifest only repeats the other edits.
-        yield from (it for it in _edits(_TEXTS, path, before, after) if it.field != f"{path}.{LAST_APPLIED}")
+def _metadata_edits(path: str, old: Mapping[str, str], new: Mapping[str, str]) -> list[Edit]:
+    """Return the edits of the labels or the annotations at `path`."""
+    # kubectl's copy of the manifest only repeats the other edits.
+    return [edit for edit in _edits(_TEXTS, path, old, new) if edit.field != f"{path}.{LAST_APPLIED}"]
 
 
 def _edits(schema: Schema, path: str, old: Any, new: Any) -> list[Edit]:
@@ -128,13 +135,13 @@ def _edits(schema: Schema, path: str, old: Any, new: Any) -> list[Edit]:
         return []
     inner = [
         edit
-        for name, child, before, after in _parts(schema, old, new)
+        for name, child, before, after in _child_fields(schema, old, new)
         for edit in _edits(child, json_path(path, name), before, after)
     ]
-    return inner or [Edit(path, _shown(schema, path, old), _shown(schema, path, new))]
+    return inner or [Edit(path, _redacted(schema, path, old), _redacted(schema, path, new))]
 
 
-def _parts(schema: Schema, old: Any, new: Any) -> Iterator[tuple[str | int, Schema, Any, Any]]:
+def _child_fields(schema: Schema, old: Any, new: Any) -> Iterator[tuple[str | int, Schema, Any, Any]]:
     """Yield name, schema, old and new value of each field or entry that may differ.
 
     A list of strings that may be shown is not split: it is compared as one value.
@@ -162,7 +169,7 @@ def _parts(schema: Schema, old: Any, new: Any) -> Iterator[tuple[str | int, Sche
             yield index, item, before, after
 
 
-def _shown(schema: Schema, path: str, value: Any) -> Any:
+def _redacted(schema: Schema, path: str, value: Any) -> Any:
     """Return a value as an Edit may show it: `HIDDEN` if it may be a secret."""
     if value is None or isinstance(value, bool):
         return value
@@ -171,12 +178,12 @@ def _shown(schema: Schema, path: str, value: Any) -> Any:
     if schema.type in (Type.OBJECT, Type.MAP):
         return {}
     if isinstance(value, tuple):
-        return [_shown(schema.item or _OPEN, path, it) for it in value]
+        return [_redacted(schema.item or _OPEN, path, it) for it in value]
     is_secret = _ANNOTATION.match(path) and (_SECRET_KEY.search(path) or _SECRET_TEXT.search(value))
-    return HIDDEN if is_secret else _plain(value)
+    return HIDDEN if is_secret else _as_in_manifest(value)
 
 
-def _plain(value: object) -> object:
+def _as_in_manifest(value: object) -> object:
     """Return a decoded duration, time or enum as a manifest writes it, and any other value unchanged."""
     if isinstance(value, Duration):
         return value.text

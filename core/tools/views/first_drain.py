@@ -28,7 +28,9 @@ def new_nodes(old: Fleet, new: Fleet) -> set[str]:
 
     `5spot diff` reads these Nodes, to predict whether the apply drains them.
     """
-    return {it.view.intent.node_name for it in _added(old, new) if it.view.intent.in_own_cluster}
+    return {
+        it.view.intent.node_name for it in _added_plain_machines(old, new) if it.view.intent.in_own_cluster
+    }
 
 
 def with_first_drains(
@@ -41,9 +43,10 @@ def with_first_drains(
     one that depends on a consent, a pause or an answer to `may_drain`. A machine whose Node the controller
     would not touch gets a warning.
     """
-    if not (machines := list(_first_on_node(old, new, nodes))):
+    machines = list(_first_on_node(old, new, nodes))
+    if not machines:
         return found
-    wanted = _wanted(attrs.evolve(new, machines=tuple(machines)), found.start)
+    explanations = _explanations(attrs.evolve(new, machines=tuple(machines)), found.start)
     leaving = dict(found.leaving)
     joining = dict(found.joining)
     may_drain = {}
@@ -56,21 +59,23 @@ def with_first_drains(
         if nodes is not None and machine.view.intent.in_own_cluster:
             node = nodes.get(machine.view.intent.node_name)
             conditions = []
-            if refused := _left_alone(machine, nodes):
+            if refused := _refusal_of(machine, nodes):
                 warnings.append(f"{key} lends nothing: {refused.message}")
-                if (why := joining.pop(key, None)) and node is None:
-                    joining[key] = f"if its Node registers and consents: {why}"
+                join_reason = joining.pop(key, None)
+                if join_reason and node is None:
+                    joining[key] = f"if its Node registers and consents: {join_reason}"
                 if machine.view.intent.away_for is not None and node is not None:
                     possible.pop(key, None)
                 if refused.reason != reasons.NO_CONSENT:
                     continue
                 conditions = ["as soon as its Node consents"]
-        if not _drains(machine, wanted[key], node):
+        if not _would_drain(machine, explanations[key], node):
             continue
-        if conditions := conditions + _delays(machine, wanted[key]):
-            may_drain[key] = f"{', '.join(conditions)}: {_effect(machine, wanted[key])}"
+        conditions += _delay_clauses(machine, explanations[key])
+        if conditions:
+            may_drain[key] = f"{', '.join(conditions)}: {_drain_message(machine, explanations[key])}"
         else:
-            leaving[key] = _effect(machine, wanted[key])
+            leaving[key] = _drain_message(machine, explanations[key])
     return attrs.evolve(
         found,
         leaving=dict(sorted(leaving.items())),
@@ -81,7 +86,7 @@ def with_first_drains(
     )
 
 
-def _added(old: Fleet, new: Fleet) -> list[Machine]:
+def _added_plain_machines(old: Fleet, new: Fleet) -> list[Machine]:
     """Return the machines with `spec.node` that only the new fleet has."""
     known = {it.key for it in old.machines}
     return [it for it in new.machines if it.view.intent.node_name and it.key not in known]
@@ -90,21 +95,27 @@ def _added(old: Fleet, new: Fleet) -> list[Machine]:
 def _first_on_node(old: Fleet, new: Fleet, nodes: Mapping[str, NodeView] | None) -> Iterator[Machine]:
     """Yield one new machine for each Node that new machines name: the one that gets the Node, if any does."""
     lent = {it.host_key for it in old.machines}
-    for sharing in by_node(_added(old, new)):
+    for sharing in by_node(_added_plain_machines(old, new)):
         if nodes is not None and sharing[0].view.intent.in_own_cluster:
-            yield min(sharing, key=lambda it: _left_alone(it, nodes) is not None)
+            yield min(sharing, key=lambda it: _refusal_of(it, nodes) is not None)
         elif sharing[0].host_key not in lent:  # else the comparison knows the state of the Node
             yield sharing[0]
 
 
-def _wanted(fleet: Fleet, at: datetime) -> dict[str, Explanation]:
+def _explanations(fleet: Fleet, at: datetime) -> dict[str, Explanation]:
     """Return whether and why each machine is wanted. Of machines that are alike, only one is explained."""
-    groups = {it.members[0].machine.key: it.members for it in group_machines(fleet.machines, {})}
-    first = attrs.evolve(fleet, machines=tuple(members[0].machine for members in groups.values()))
-    return {it.machine.key: found for found in verdicts(first, at) for it in groups[found.machine]}
+    members_by_first = {
+        group.members[0].machine.key: group.members for group in group_machines(fleet.machines, {})
+    }
+    first_machines = tuple(members[0].machine for members in members_by_first.values())
+    explanations = {}
+    for explanation in verdicts(attrs.evolve(fleet, machines=first_machines), at):
+        for member in members_by_first[explanation.machine]:
+            explanations[member.machine.key] = explanation
+    return explanations
 
 
-def _left_alone(machine: Machine, nodes: Mapping[str, NodeView]) -> Refusal | None:
+def _refusal_of(machine: Machine, nodes: Mapping[str, NodeView]) -> Refusal | None:
     """Return why the controller would not touch the machine's Node; None if it would."""
     name = machine.view.intent.node_name
     if name not in nodes:
@@ -112,34 +123,38 @@ def _left_alone(machine: Machine, nodes: Mapping[str, NodeView]) -> Refusal | No
     return refusal(machine.view.metadata, nodes[name])
 
 
-def _drains(machine: Machine, wanted: Explanation, node: NodeView | None) -> bool:
+def _would_drain(machine: Machine, explanation: Explanation, node: NodeView | None) -> bool:
     """Whether the new machine would drain its Node now. A `node` of None is assumed to be open."""
-    if wanted.target.up and machine.view.intent.away_for is None:
+    if explanation.target.up and machine.view.intent.away_for is None:
         return False
     if node is None:
         return True
     # Without any answer of the provider or the agent, a Node stays open only if 5-Spot has opened it.
-    opened = not has_taint(node) and keys.LENT_SINCE.on(node) is not None
-    stays = wanted.target.up or wanted.target.decider is Decider.NEVER_RESOLVED
-    return not is_closed(node) and not (opened and stays)
+    opened_by_us = not has_taint(node) and keys.LENT_SINCE.on(node) is not None
+    may_stay_open = explanation.target.up or explanation.target.decider is Decider.NEVER_RESOLVED
+    return not is_closed(node) and not (opened_by_us and may_stay_open)
 
 
-def _delays(machine: Machine, wanted: Explanation) -> list[str]:
+def _delay_clauses(machine: Machine, explanation: Explanation) -> list[str]:
     """Return the clauses that say what may delay or prevent the first drain, such as a pause."""
     if machine.view.intent.kill_switch:
         return []
-    awaits = awaits_first_answer(wanted.target, wanted.verdict)
+    awaits_answer = awaits_first_answer(explanation.target, explanation.verdict)
     clauses = ["after its pause"] if machine.paused_by else []
-    if awaits:
+    if awaits_answer:
         clauses.append("unless its provider is active at once")
     return clauses
 
 
-def _effect(machine: Machine, wanted: Explanation) -> str:
+def _drain_message(machine: Machine, explanation: Explanation) -> str:
     """Return the text for `5spot diff` that a new machine's Node is drained, and why."""
     intent = machine.view.intent
     # Without the name, the machines of a floor share one line.
     node = "the Node" if intent.node_name == machine.view.metadata.name else f"Node {intent.node_name}"
     effect = f"{node} is drained by deleting its pods at once" if intent.kill_switch else f"{node} is drained"
-    why = "awayFor opens it only after its agent has reported" if wanted.target.up else wanted.target.why
+    why = (
+        "awayFor opens it only after its agent has reported"
+        if explanation.target.up
+        else explanation.target.why
+    )
     return f"{effect}, because {why}"

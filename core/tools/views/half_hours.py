@@ -18,7 +18,7 @@ from fivespot.core.tools.views.days import STEP, Day, local_days
 from fivespot.core.tools.views.timelines import Timeline
 
 CELLS: Final = 48
-_JOIN: Final = timedelta(minutes=3)
+_JOIN_ALLOWANCE: Final = timedelta(minutes=3)
 """A cell counts as lent if less than this is missing, or each window would begin with a partly lent cell."""
 
 
@@ -76,8 +76,10 @@ def _cells(columns: tuple[int, ...], pieces: tuple[_Piece, ...]) -> tuple[Cell, 
     """
     shares: list[dict[Activity | None, timedelta]] = [defaultdict(timedelta) for _ in range(CELLS)]
     for layer, start, end in pieces:
-        for step in range(start // STEP, min(-(-end // STEP), len(columns))):
-            shares[columns[step]][layer] += min(end, (step + 1) * STEP) - max(start, step * STEP)
+        end_step = -(-end // STEP)  # rounded up
+        for step in range(start // STEP, min(end_step, len(columns))):
+            overlap = min(end, (step + 1) * STEP) - max(start, step * STEP)
+            shares[columns[step]][layer] += overlap
     return tuple(map(_cell, shares))
 
 
@@ -96,7 +98,7 @@ def _cell(shares: Mapping[Activity | None, timedelta]) -> Cell:
     if Activity.LENT in lengths:
         if unanswered:
             return Mark.HELD_IN
-        missing = sum(lengths.values(), -lengths[Activity.LENT])
-        return Activity.LENT if missing < _JOIN else Mark.PARTLY_LENT
+        missing = sum(lengths.values(), timedelta()) - lengths[Activity.LENT]
+        return Activity.LENT if missing < _JOIN_ALLOWANCE else Mark.PARTLY_LENT
     longest = max(lengths, key=lengths.__getitem__, default=None)
     return Mark.HELD_OUT if unanswered and longest is Activity.NOT_LENT else longest

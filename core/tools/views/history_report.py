@@ -15,9 +15,9 @@ from fivespot.core.tools.history import MachineHistory, fault_reasons, is_lost, 
 from fivespot.core.tools.remarks import grouped
 
 _NO_LABEL: Final = "(none)"
-_WHOLE: Final = 0.9
+_FULLY_LENT_SHARE: Final = 0.9
 """A window of which this share was lent needs no explanation: each join takes some time."""
-_NEGLIGIBLE: Final = 0.01
+_NEGLIGIBLE_FAULT_SHARE: Final = 0.01
 """So much of a window may go to faults without a remark: a host needs some time to wake."""
 _IN_WORDS: Final = {
     reasons.NODE_NOT_READY: "asleep or off",
@@ -76,7 +76,7 @@ class HistoryReport:
 
     def month_total(self) -> Period | None:
         """Return the month's sums over all machines; None if they have no recorded time in it."""
-        return self._month_of(self.histories)
+        return self._month_sums(self.histories)
 
     def last_windows(self) -> list[Period]:
         """Return the last window of each machine that has one."""
@@ -85,11 +85,16 @@ class HistoryReport:
     def groups(self) -> list[MonthRow]:
         """Return a row for each value of the label, or for each machine. Those with faults come first."""
         label = self.label
-        found = grouped(self.histories, lambda it: it.labels.get(label, _NO_LABEL) if label else it.machine)
-        rows = [MonthRow(name, len(members), self._month_of(members)) for name, members in found.items()]
+        histories_by_name = grouped(
+            self.histories, lambda it: it.labels.get(label, _NO_LABEL) if label else it.machine
+        )
+        rows = [
+            MonthRow(name, len(members), self._month_sums(members))
+            for name, members in histories_by_name.items()
+        ]
         return sorted(rows, key=lambda it: (-it.sums.fault if it.sums else 0, natural_order(it.name)))
 
-    def _month_of(self, histories: Sequence[MachineHistory]) -> Period | None:
+    def _month_sums(self, histories: Sequence[MachineHistory]) -> Period | None:
         """Return these machines' sums for the report's month; None if they have no recorded time in it."""
         return total(sums for each in histories if (sums := each.month(self.month)) is not None)
 
@@ -100,7 +105,7 @@ def result_of(window: Period) -> WindowOutcome:
         return WindowOutcome.LOST
     if window.unwatched or 2 * window.unknown > window.offered:
         return WindowOutcome.UNKNOWN
-    if window.lent >= _WHOLE * window.offered:
+    if window.lent >= _FULLY_LENT_SHARE * window.offered:
         return WindowOutcome.LENT
     return WindowOutcome.PARTLY_LENT if window.lent else WindowOutcome.NOT_LENT
 
@@ -112,13 +117,15 @@ def fault_in_words(reason: str) -> str:
 
 def causes_of(period: Period) -> list[str]:
     """Return why a period was not lent: each fault, and then each other cause that is not negligible."""
-    if result_of(period) is WindowOutcome.LENT and period.fault <= _NEGLIGIBLE * period.offered:
+    if result_of(period) is WindowOutcome.LENT and period.fault <= _NEGLIGIBLE_FAULT_SHARE * period.offered:
         return []
-    others = sorted(_CAUSES, key=lambda use: -getattr(period, use))
-    large = [use for use in others if getattr(period, use) > (1 - _WHOLE) * period.offered]
-    if not large and not period.faults and period.offered:
-        large = others[:1]
-    return [*map(fault_in_words, fault_reasons(period)), *(_CAUSES[use] for use in large)]
+    uses_longest_first = sorted(_CAUSES, key=lambda use: -getattr(period, use))
+    notable_uses = [
+        use for use in uses_longest_first if getattr(period, use) > (1 - _FULLY_LENT_SHARE) * period.offered
+    ]
+    if not notable_uses and not period.faults and period.offered:
+        notable_uses = uses_longest_first[:1]
+    return [*map(fault_in_words, fault_reasons(period)), *(_CAUSES[use] for use in notable_uses)]
 
 
 def why_not_lent(history: MachineHistory) -> str:

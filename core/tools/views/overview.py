@@ -59,32 +59,35 @@ class Overview:
 
     def explanations(self) -> Mapping[Timeline, Explanation]:
         """Return why each timeline's machines are lent or out at `start`, from its first machine."""
-        groups = {group.machines[0]: group for group in self.groups if group.names}
-        first = attrs.evolve(
-            self.fleet, machines=tuple(each for each in self.fleet.machines if each.key in groups)
+        timeline_by_first = {group.machines[0]: group for group in self.groups if group.names}
+        first_machines = tuple(each for each in self.fleet.machines if each.key in timeline_by_first)
+        explanations = verdicts(
+            attrs.evolve(self.fleet, machines=first_machines), self.start, stored=self.live
         )
-        return {groups[found.machine]: found for found in verdicts(first, self.start, stored=self.live)}
+        return {timeline_by_first[each.machine]: each for each in explanations}
 
     def capacity(self) -> list[tuple[datetime, int]]:
         """Return the number of lent machines at `start`, and at each instant at which it may change."""
-        steps = Counter({self.start: 0})
+        change_in_lent = Counter({self.start: 0})
         for group in self.groups:
             for start, end in group.spans(Activity.LENT):
-                steps[start] += len(group.names)
-                steps[end] -= len(group.names)
-        instants = sorted(steps)
-        return list(zip(instants, accumulate(steps[at] for at in instants), strict=True))
+                change_in_lent[start] += len(group.names)
+                change_in_lent[end] -= len(group.names)
+        instants = sorted(change_in_lent)
+        return list(zip(instants, accumulate(change_in_lent[at] for at in instants), strict=True))
 
     def next_changes(self) -> Iterator[NextChange]:
         """Yield the joins and removals after `start`, in order of time. A paused machine has none."""
         paused = {each.key for each in self.fleet.machines if each.paused_by}
-        found: dict[tuple[datetime, bool, str], list[Timeline]] = {}
+        groups_by_change: dict[tuple[datetime, bool, str], list[Timeline]] = {}
         for group in self.groups:
-            for span in group.spans(*WANTED) if group.names else ():
-                for at, joins in zip(span, (True, False), strict=True):
+            if not group.names:
+                continue
+            for joins_at, leaves_at in group.spans(*WANTED):
+                for at, joins in ((joins_at, True), (leaves_at, False)):
                     if self.start < at < self.end:
-                        found.setdefault((at, joins, group.namespace), []).append(group)
-        for (at, joins, _), groups in sorted(found.items()):
+                        groups_by_change.setdefault((at, joins, group.namespace), []).append(group)
+        for (at, joins, _), groups in sorted(groups_by_change.items()):
             if machines := sorted({key for group in groups for key in group.machines} - paused):
                 yield NextChange(at=at, joins=joins, machines=tuple(machines))
 

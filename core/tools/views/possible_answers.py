@@ -1,6 +1,6 @@
 """The answers that providers may give if no simulation can compute them: queries, and third parties."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final, NamedTuple
 
 import attrs
@@ -55,55 +55,85 @@ def scenarios(old: Fleet, new: Fleet) -> Iterator[Scenario]:
     only some answers have. A machine with more than `MOST_COMBINED` such answers meets only some
     combinations.
     """
-    specs = {each.key: provider_spec(each) for each in old.providers}
-    edited = {it.key for it in new.providers if it.key in specs and specs[it.key] != provider_spec(it)}
-    unknowns: dict[str, frozenset[UnknownAnswer]] = {}
-    for fleet, changed in ((old, set[ProviderKey]()), (new, edited)):
-        providers = Providers(fleet.providers)
-        used = {key for each in fleet.machines if (key := each.provider_key)}
-        below = {
-            key: {UnknownAnswer(it, it in changed) for it in _uncomputed(key, providers)} for key in used
-        }
-        for machine in fleet.machines:
-            if machine.provider_key and (found := below[machine.provider_key]):
-                unknowns[machine.key] = unknowns.get(machine.key, frozenset()) | found
-    # Unknowns that no machine combines share a bit, so a provider for each desk needs only two scenarios.
-    sets = set(unknowns.values())
-    together: dict[UnknownAnswer, set[UnknownAnswer]] = {}
-    for each in sets:
-        for unknown in each:
-            together.setdefault(unknown, set()).update(each)
-    bits: dict[UnknownAnswer, int] = {}
-    for unknown, others in sorted(together.items()):
-        bits[unknown] = min(set(range(len(others))) - {bits.get(it) for it in others})
-    for number in reversed(range(2 ** min(max(bits.values()) + 1, MOST_COMBINED) if bits else 0)):
-        answers = {it: bool(number >> bit % MOST_COMBINED & 1) for it, bit in bits.items()}
-        before = {it.key: active for it, active in answers.items() if not it.edited}
-        after = before | {it.key: active for it, active in answers.items() if it.edited}
+    unknowns = _unknowns_by_machine(old, new)
+    bits = _assign_bits(unknowns.values())
+    if not bits:
+        return
+    bit_count = min(max(bits.values()) + 1, MOST_COMBINED)
+    for combination in reversed(range(2**bit_count)):
+        answers = {unknown: bool((combination >> (bit % MOST_COMBINED)) & 1) for unknown, bit in bits.items()}
+        before = {unknown.key: active for unknown, active in answers.items() if not unknown.edited}
+        after = before | {unknown.key: active for unknown, active in answers.items() if unknown.edited}
         yield Scenario(
-            old=_answering(old, before, unknowns),
-            new=_answering(new, after, unknowns),
+            old=_with_assumed_answers(old, before, unknowns),
+            new=_with_assumed_answers(new, after, unknowns),
             unknowns=unknowns,
             answers=answers,
         )
 
 
-def _uncomputed(first: ProviderKey, providers: Providers) -> Iterator[ProviderKey]:
-    """Yield the providers at or below `first` whose answers a simulation cannot compute."""
-    due = [first]
-    seen = {first}
-    while due:
-        key = due.pop()
-        # Manifests often lack the object of a third party.
-        if providers[key].logic is None if key in providers else key[0] not in BY_KIND:
+def _unknowns_by_machine(old: Fleet, new: Fleet) -> dict[str, frozenset[UnknownAnswer]]:
+    """Return the unknown answers on which each machine depends in either fleet, if it has any."""
+    old_specs = {provider.key: provider_spec(provider) for provider in old.providers}
+    edited = {
+        provider.key
+        for provider in new.providers
+        if provider.key in old_specs and old_specs[provider.key] != provider_spec(provider)
+    }
+    unknowns: dict[str, frozenset[UnknownAnswer]] = {}
+    for fleet, edited_in_fleet in ((old, set[ProviderKey]()), (new, edited)):
+        providers = Providers(fleet.providers)
+        by_provider: dict[ProviderKey, set[UnknownAnswer]] = {}
+        for machine in fleet.machines:
+            key = machine.provider_key
+            if key is None:
+                continue
+            if key not in by_provider:
+                uncomputed = _uncomputed_providers(key, providers)
+                by_provider[key] = {UnknownAnswer(each, each in edited_in_fleet) for each in uncomputed}
+            if by_provider[key]:
+                unknowns[machine.key] = unknowns.get(machine.key, frozenset()) | by_provider[key]
+    return unknowns
+
+
+def _assign_bits(unknowns_of_machines: Iterable[frozenset[UnknownAnswer]]) -> dict[UnknownAnswer, int]:
+    """Give each unknown answer the lowest bit that no other unknown answer of the same machine has.
+
+    Unknowns that no machine combines share a bit, so a provider for each desk needs only two scenarios.
+    """
+    combined_with: dict[UnknownAnswer, set[UnknownAnswer]] = {}
+    for unknowns in set(unknowns_of_machines):
+        for unknown in unknowns:
+            combined_with.setdefault(unknown, set()).update(unknowns)
+    bits: dict[UnknownAnswer, int] = {}
+    for unknown, others in sorted(combined_with.items()):
+        taken = {bits.get(other) for other in others}
+        bits[unknown] = min(set(range(len(others))) - taken)
+    return bits
+
+
+def _uncomputed_providers(root: ProviderKey, providers: Providers) -> Iterator[ProviderKey]:
+    """Yield the providers at or below `root` whose answers a simulation cannot compute."""
+    pending = [root]
+    seen = {root}
+    while pending:
+        key = pending.pop()
+        if key not in providers:
+            # Manifests often lack the object of a third party.
+            kind, _, _ = key
+            if kind not in BY_KIND:
+                yield key
+        elif providers[key].logic is None:
             yield key
-        elif key in providers:
-            members = {(it.kind, key[1], it.name) for it in providers[key].references} - seen
+        else:
+            members = set(providers[key].member_keys) - seen
             seen |= members
-            due += members
+            pending += members
 
 
-def _answering(fleet: Fleet, answers: Mapping[ProviderKey, bool], machines: Mapping[str, object]) -> Fleet:
+def _with_assumed_answers(
+    fleet: Fleet, answers: Mapping[ProviderKey, bool], machines: Mapping[str, object]
+) -> Fleet:
     """Return the fleet with only these machines, and with these answers in its providers' statuses."""
     providers = {each.key: each for each in fleet.providers}
     for key, active in answers.items():

@@ -34,7 +34,7 @@ def compare_protection(old: Fleet, new: Fleet) -> tuple[dict[str, tuple[Loss, ..
     by_key = {it.key: it.view for it in old.machines}
     by_host = {it.view.host: it.view for it in old.machines if it.view.host}
     losses = {}
-    other_times = False
+    changes_lent_times = False
     for machine in new.machines:
         former = by_key.get(machine.key)
         if former is None or former.host != machine.view.host:
@@ -44,10 +44,10 @@ def compare_protection(old: Fleet, new: Fleet) -> tuple[dict[str, tuple[Loss, ..
         if before is None or after is None or before == after:
             continue
         longer = tuple(_longer_loans(before, after))
-        other_times = other_times or bool(longer) or any(_longer_loans(after, before))
-        if found := (*longer, *_other_losses(before, after)):
-            losses[machine.key] = found
-    return dict(sorted(losses.items())), other_times
+        changes_lent_times = changes_lent_times or bool(longer) or any(_longer_loans(after, before))
+        if machine_losses := (*longer, *_other_losses(before, after)):
+            losses[machine.key] = machine_losses
+    return dict(sorted(losses.items())), changes_lent_times
 
 
 def _longer_loans(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Iterator[Loss]:
@@ -96,11 +96,13 @@ def _other_losses(old: ScheduledMachineSpec, new: ScheduledMachineSpec) -> Itera
         yield Loss("spec.reclaim.requireAgent", "the Node takes pods even if no agent watches for the owner")
     if old.bootstrap_spec.spec != new.bootstrap_spec.spec:
         yield from _kubelet_losses(old.bootstrap_spec.spec, new.bootstrap_spec.spec)
-    whole = new.graceful_shutdown_timeout
-    drain = new.node_drain_timeout
-    if whole.seconds > old.graceful_shutdown_timeout.seconds:
-        yield Loss("spec.gracefulShutdownTimeout", f"the return of the host may take longer: {whole.text}")
-    if min(drain.seconds, whole.seconds) > old.node_drain_timeout.seconds:
+    shutdown_timeout = new.graceful_shutdown_timeout
+    drain_timeout = new.node_drain_timeout
+    if shutdown_timeout.seconds > old.graceful_shutdown_timeout.seconds:
+        yield Loss(
+            "spec.gracefulShutdownTimeout", f"the return of the host may take longer: {shutdown_timeout.text}"
+        )
+    if min(drain_timeout.seconds, shutdown_timeout.seconds) > old.node_drain_timeout.seconds:
         yield Loss("spec.nodeDrainTimeout", "pods may stay longer after the end of a loan")
 
 
@@ -120,20 +122,24 @@ def _lost_programs(old: tuple[str, ...], new: tuple[str, ...]) -> tuple[Loss, ..
     An entry is removed or narrowed, or an exception is added. Machines share their lists, so the result is
     cached.
     """
-    before, after = (dict.fromkeys(map(read_entry, entries)) for entries in (old, new))
-    programs = [it for it in before if not it.exception]
-    lost = [
-        f"{it.entry} is narrowed, so fewer processes take the host back"
-        if any(_covers(it, other) for other in after)
-        else f"{it.entry} is removed from the programs that take the host back"
-        for it in programs
-        if not any(_covers(other, it) for other in after)
-    ]
-    lost += [
-        f"{it.entry} is new, and the processes that it matches no longer take the host back"
-        for it in after
-        if programs and it.exception and not any(_covers(other, it) for other in before)
-    ]
+    before = dict.fromkeys(map(read_entry, old))
+    after = dict.fromkeys(map(read_entry, new))
+    old_programs = [pattern for pattern in before if not pattern.exception]
+    lost = []
+    for program in old_programs:
+        if any(_covers(pattern, program) for pattern in after):
+            continue
+        if any(_covers(program, pattern) for pattern in after):
+            lost.append(f"{program.entry} is narrowed, so fewer processes take the host back")
+        else:
+            lost.append(f"{program.entry} is removed from the programs that take the host back")
+    if old_programs:
+        exceptions = [pattern for pattern in after if pattern.exception]
+        lost += [
+            f"{exception.entry} is new, and the processes that it matches no longer take the host back"
+            for exception in exceptions
+            if not any(_covers(pattern, exception) for pattern in before)
+        ]
     return tuple(Loss("spec.killIfCommands", why) for why in lost)
 
 
@@ -142,9 +148,10 @@ def _covers(wide: Pattern, narrow: Pattern) -> bool:
 
     Both must have the same effect: they are both exceptions, or neither is.
     """
-    return (
-        (wide.exception, wide.in_command_line) == (narrow.exception, narrow.in_command_line)
-        and (wide.text.lower() == narrow.text.lower() if wide.ignore_case else wide.text == narrow.text)
-        and wide.exact <= narrow.exact
-        and wide.ignore_case >= narrow.ignore_case
-    )
+    if wide.exception != narrow.exception or wide.in_command_line != narrow.in_command_line:
+        return False
+    if wide.exact and not narrow.exact:
+        return False
+    if wide.ignore_case:
+        return wide.text.lower() == narrow.text.lower()
+    return not narrow.ignore_case and wide.text == narrow.text

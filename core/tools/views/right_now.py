@@ -18,16 +18,20 @@ def leaving(old: Explained, new: Explained) -> dict[str, str]:
 
     A manifest whose provider has no answer may be lent now, so it is listed with `if it is lent`.
     """
-    found = {}
+    reasons = {}
     for key, was in old.items():
-        if key in new and (new[key].target.up or (_is_unknown(was) and _is_unknown(new[key]))):
+        will_be = new.get(key)
+        if will_be is None:
+            why = "the ScheduledMachine is removed"
+        elif will_be.target.up or (_is_loan_unknown(was) and _is_loan_unknown(will_be)):
             continue
-        why = new[key].target.why if key in new else "the ScheduledMachine is removed"
+        else:
+            why = will_be.target.why
         if was.target.up:
-            found[key] = why
-        elif _is_unknown(was):
-            found[key] = f"if it is lent: {why}"
-    return found
+            reasons[key] = why
+        elif _is_loan_unknown(was):
+            reasons[key] = f"if it is lent: {why}"
+    return reasons
 
 
 def held_answers(old: Explained, new: Explained) -> dict[str, SpotScheduleStatus]:
@@ -38,7 +42,7 @@ def held_answers(old: Explained, new: Explained) -> dict[str, SpotScheduleStatus
     return {
         key: SpotScheduleStatus(resolved=True, active=True, held_from=was.provider)
         for key, was in old.items()
-        if was.verdict.active and key in new and _is_unknown(new[key])
+        if was.verdict.active and key in new and _is_loan_unknown(new[key])
     }
 
 
@@ -54,6 +58,6 @@ def with_answers(fleet: Fleet, answers: Mapping[str, SpotScheduleStatus]) -> Fle
     )
 
 
-def _is_unknown(found: Explanation) -> bool:
+def _is_loan_unknown(explanation: Explanation) -> bool:
     """Whether it is unknown if the machine is lent: it has no status, and its provider has no answer."""
-    return found.phase is None and found.target.decider is Decider.NEVER_RESOLVED
+    return explanation.phase is None and explanation.target.decider is Decider.NEVER_RESOLVED

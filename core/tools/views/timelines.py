@@ -83,43 +83,58 @@ def timelines(run: Run, causes: Mapping[str, Hashable] | None = None) -> tuple[T
     `namespace/name`. Then only machines with the same causes, reported or simulated, share a group.
     """
     if not run.machines:
-        return tuple(_of_provider(story) for story in run.providers)
-    groups: dict[Hashable, list[MachineStory]] = {}
-    told: dict[Hashable, list[_Causes]] = {}
-    courses: dict[Hashable, int] = {}
-    reclaims = grouped((it for it in run.script if it.reason and not it.ignored), lambda it: it.machine)
+        return tuple(_provider_timeline(story) for story in run.providers)
+    providers = {(story.kind, story.namespace, story.name): story for story in run.providers}
+    unsorted = [_group_timeline(group, providers, run) for group in _timeline_groups(run, causes)]
+    return tuple(sorted(unsorted, key=lambda each: (each.schedule, -len(each.names))))
+
+
+class _Group(NamedTuple):
+    """The machines of one timeline, and the causes from each simulation that stands for some of them."""
+
+    stories: list[MachineStory]
+    simulated_causes: list[_Causes]
+
+
+def _timeline_groups(run: Run, reported_causes: Mapping[str, Hashable] | None) -> list[_Group]:
+    """Group the machines that have the same phase changes, scripted reclaims and reported causes."""
+    groups: dict[Hashable, _Group] = {}
+    course_numbers: dict[Hashable, int] = {}
+    applied_reclaims = (event for event in run.script if event.reason and not event.ignored)
+    reclaims_by_machine = grouped(applied_reclaims, lambda event: event.machine)
     for stories in run.groups:
         changes = stories[0].changes
-        course = courses.setdefault(_course(stories[0], changes), len(courses))
-        waits = causes is not None and any(map(_waits_for_host, changes))
+        course = course_numbers.setdefault(_course_key(stories[0], changes), len(course_numbers))
+        compares_host_waits = reported_causes is not None and any(map(_waits_for_host, changes))
         # A representative has placeholders for all that differs between its machines.
-        general = tuple(map(_said, stories[0].representative.changes))
-        seen = set[Hashable]()
+        simulated_causes = tuple(map(_cause_text, stories[0].representative.changes))
+        stories_by_key: dict[Hashable, list[MachineStory]] = {}
         for story in stories:
-            hosts = tuple(each.cause for each in story.changes if _waits_for_host(each)) if waits else ()
-            asked = tuple(each.reason for each in reclaims.get(story.key, ()))
-            key: Hashable = (course, hosts, asked, causes.get(story.key) if causes else None)
-            groups.setdefault(key, []).append(story)
-            if key not in seen:
-                seen.add(key)
-                told.setdefault(key, []).append(general)
-    providers = {(story.kind, story.namespace, story.name): story for story in run.providers}
-    found = []
-    for key, members in groups.items():
-        story = min(members, key=lambda each: each.name)
-        names = [each.name for each in members]
-        provider = providers.get(story.provider) if story.provider else None
-        found.append(
-            Timeline(
-                namespace=story.namespace,
-                names=tuple(sorted(names)),
-                provider=story.provider,
-                timezone=provider.timezone if provider else "UTC",
-                periods=tuple(_periods(story, told[key] if len(names) > 1 else [])),
-                unanswered=tuple(merged(_without_answer(story, providers, run))),
-            )
-        )
-    return tuple(sorted(found, key=lambda each: (each.schedule, -len(each.names))))
+            host_waits: _Causes = ()
+            if compares_host_waits:
+                host_waits = tuple(change.cause for change in story.changes if _waits_for_host(change))
+            reclaim_reasons = tuple(event.reason for event in reclaims_by_machine.get(story.key, ()))
+            reported = reported_causes.get(story.key) if reported_causes else None
+            stories_by_key.setdefault((course, host_waits, reclaim_reasons, reported), []).append(story)
+        for key, alike in stories_by_key.items():
+            group = groups.setdefault(key, _Group([], []))
+            group.stories.extend(alike)
+            group.simulated_causes.append(simulated_causes)
+    return list(groups.values())
+
+
+def _group_timeline(group: _Group, providers: Mapping[ProviderKey, ProviderStory], run: Run) -> Timeline:
+    first = min(group.stories, key=lambda story: story.name)
+    provider = providers.get(first.provider) if first.provider else None
+    causes_to_compare = group.simulated_causes if len(group.stories) > 1 else []
+    return Timeline(
+        namespace=first.namespace,
+        names=tuple(sorted(story.name for story in group.stories)),
+        provider=first.provider,
+        timezone=provider.timezone if provider else "UTC",
+        periods=tuple(_activity_spans(first, causes_to_compare)),
+        unanswered=tuple(merged(_without_answer(first, providers, run))),
+    )
 
 
 def machine_hours(groups: Iterable[Timeline]) -> float:
@@ -135,14 +150,14 @@ def main_zone(groups: Iterable[Timeline]) -> str:
     return max(zones, key=zones.__getitem__, default="UTC")
 
 
-def _course(story: MachineStory, changes: Sequence[Change]) -> Hashable:
+def _course_key(story: MachineStory, changes: Sequence[Change]) -> Hashable:
     """Return a key that is equal for machines with the same provider and the same phase changes."""
     steps = tuple((each.at, each.after, each.decided_by) for each in changes)
     why = tuple(each.reason for each in changes if each.after in _OWN_CAUSE)
     return story.namespace, story.provider, story.moves, steps, why
 
 
-def _said(change: Change) -> str:
+def _cause_text(change: Change) -> str:
     """Return the text to show for a phase change: its short summary, or else its whole cause."""
     return change.summary or change.cause
 
@@ -152,7 +167,7 @@ def _waits_for_host(change: Change) -> bool:
     return change.after is Phase.PENDING and change.reason == reasons.HOST_SHARED
 
 
-def _periods(story: MachineStory, of_group: Sequence[_Causes]) -> Iterator[ActivitySpan]:
+def _activity_spans(story: MachineStory, of_group: Sequence[_Causes]) -> Iterator[ActivitySpan]:
     """Yield the activities of a group's first machine, in order of time.
 
     `of_group` has the causes of the group's machines. A cause that they do not all share is marked as an
@@ -163,33 +178,45 @@ def _periods(story: MachineStory, of_group: Sequence[_Causes]) -> Iterator[Activ
     for index, (change, end) in enumerate(zip(changes, ends, strict=False)):
         if change.after is not None and end > change.at:
             activity = activity_of(change.after.value, change.decided_by)
-            key = next((key for at, key in reversed(story.moves) if at <= change.at), story.provider)
-            provider = f"{key[0]}/{key[2]}" if key else "no provider"
             # The message of a wanted machine only names its Node.
-            usual = activity in WANTED and not _waits_for_host(change)
-            cause = "" if usual else short_cause(change, provider)
-            if cause and any(causes[index] != _said(change) for causes in of_group):
+            is_usual_join = activity in WANTED and not _waits_for_host(change)
+            cause = "" if is_usual_join else short_cause(change, _provider_label_at(story, change.at))
+            if cause and any(causes[index] != _cause_text(change) for causes in of_group):
                 meaning = f"{meaning_of(change.reason)}. " if change.reason else ""
                 cause = f"{meaning}For example, {story.name}: {cause}"
             yield ActivitySpan(change.at, end, activity, cause)
+
+
+def _provider_label_at(story: MachineStory, at: datetime) -> str:
+    """Return `Kind/name` of the provider that the machine follows at this instant."""
+    key = next((moved_to for moved_at, moved_to in reversed(story.moves) if moved_at <= at), story.provider)
+    if key is None:
+        return "no provider"
+    kind, _, name = key
+    return f"{kind}/{name}"
 
 
 def _without_answer(
     story: MachineStory, providers: Mapping[ProviderKey, ProviderStory], run: Run
 ) -> Iterator[Interval]:
     """Yield the intervals in which the machine's provider of that time gives no answer."""
-    turns = [(run.start, story.provider), *story.moves]
-    for (start, key), end in zip(turns, [*(at for at, _ in story.moves), run.end], strict=True):
+    starts = [(run.start, story.provider), *story.moves]
+    ends = [*(at for at, _ in story.moves), run.end]
+    for (start, key), end in zip(starts, ends, strict=True):
+        if start >= end:
+            continue
         provider = providers.get(key) if key else None
-        if start < end:
-            yield from clipped(_unanswered(provider), start, end) if provider else [(start, end)]
+        if provider is None:
+            yield start, end
+        else:
+            yield from clipped(_unanswered_intervals(provider), start, end)
 
 
-def _unanswered(story: ProviderStory) -> tuple[Interval, ...]:
+def _unanswered_intervals(story: ProviderStory) -> tuple[Interval, ...]:
     return tuple(merged((each.start, each.end) for each in story.intervals if each.active is None))
 
 
-def _of_provider(story: ProviderStory) -> Timeline:
+def _provider_timeline(story: ProviderStory) -> Timeline:
     """Return a timeline for a provider without machines, which shows its active time as lent."""
     return Timeline(
         namespace=story.namespace,
@@ -200,7 +227,7 @@ def _of_provider(story: ProviderStory) -> Timeline:
             ActivitySpan(each.start, each.end, Activity.LENT if each.active else Activity.NOT_LENT)
             for each in story.intervals
         ),
-        unanswered=_unanswered(story),
+        unanswered=_unanswered_intervals(story),
     )
 
 
@@ -209,11 +236,11 @@ def short_cause(change: Change, provider: str) -> str:
 
     The provider's `Kind/name` is replaced by `its schedule`. Scripts read this in the table of `simulate`.
     """
-    text = _label(provider).sub("its schedule", _said(change))
+    text = _label_pattern(provider).sub("its schedule", _cause_text(change))
     return f"{text} [{change.verdict}]" if change.verdict.startswith("Unresolved") else text
 
 
 @functools.lru_cache(maxsize=4096)
-def _label(provider: str) -> re.Pattern[str]:
+def _label_pattern(provider: str) -> re.Pattern[str]:
     """Return a pattern that finds a provider's `Kind/name` in a message, but not in a longer name."""
     return re.compile(rf"{re.escape(provider)}(?![.]?[\w-])")
