@@ -50,16 +50,20 @@ def enforcement(
     """Return a warning for each shipped policy that is not enforced or is outdated; else one OK result."""
     installed = [each["metadata"]["name"] for each in policies]
     names = []
-    found = []
+    warnings = []
     for policy in shipped:
         names.append(policy.name)
         fix = f"apply {policy.file} again; until then, {policy.risk}"
-        found += [warning(subject, gap, fix) for gap in _gaps(policy.name, installed, bindings)]
+        warnings += [
+            warning(subject, gap, fix) for gap in _why_not_enforced(policy.name, installed, bindings)
+        ]
         specs = [str(each.get("spec")) for each in policies if policy.name in each["metadata"]["name"]]
         if specs and not any(policy.guards in spec for spec in specs):
-            old = f"ValidatingAdmissionPolicy {policy.name} is outdated: it does not guard {policy.guards}"
-            found.append(warning(subject, old, f"apply {policy.file} of this release"))
-    return found or [ok(subject, f"enforced: {listed(names)}")]
+            message = (
+                f"ValidatingAdmissionPolicy {policy.name} is outdated: it does not guard {policy.guards}"
+            )
+            warnings.append(warning(subject, message, f"apply {policy.file} of this release"))
+    return warnings or [ok(subject, f"enforced: {listed(names)}")]
 
 
 def begun(shipped: Iterable[ShippedPolicy], found: Iterable[Mapping[str, Any]]) -> list[ShippedPolicy]:
@@ -71,25 +75,32 @@ def begun(shipped: Iterable[ShippedPolicy], found: Iterable[Mapping[str, Any]]) 
     return [policy for policy in shipped if any(policy.name in name for name in names)]
 
 
-def _gaps(name: str, installed: Sequence[str], bindings: Sequence[Mapping[str, Any]]) -> Iterator[str]:
+def _why_not_enforced(
+    name: str, installed: Sequence[str], bindings: Sequence[Mapping[str, Any]]
+) -> Iterator[str]:
     """Yield why the policy `name` is not enforced; nothing if it is.
 
     Names are matched by substring, because a kustomization may have added a prefix or suffix.
     """
     policies = [each for each in installed if name in each]
-    specs = {each["metadata"]["name"]: each.get("spec") or {} for each in bindings}
-    ours = {key: spec for key, spec in specs.items() if name in key or name in spec.get("policyName", "")}
-    bound = {key: spec for key, spec in ours.items() if spec.get("policyName") in policies}
-    if any("Deny" in spec.get("validationActions", ()) for spec in bound.values()):
+    binding_specs = {each["metadata"]["name"]: each.get("spec") or {} for each in bindings}
+    related_bindings = {
+        key: spec for key, spec in binding_specs.items() if name in key or name in spec.get("policyName", "")
+    }
+    effective_bindings = {
+        key: spec for key, spec in related_bindings.items() if spec.get("policyName") in policies
+    }
+    if any("Deny" in spec.get("validationActions", ()) for spec in effective_bindings.values()):
         return
     if not policies:
-        binding = f", but its binding {min(ours)} does" if ours else ""
+        binding = f", but its binding {min(related_bindings)} does" if related_bindings else ""
         yield f"ValidatingAdmissionPolicy {name} does not exist{binding}"
         return
-    if bound:
-        why = f"its binding {min(bound)} lacks Deny in validationActions"
-    elif ours:
-        why = f"the binding {min(ours)} names the policy {ours[min(ours)].get('policyName')}"
+    if effective_bindings:
+        why = f"its binding {min(effective_bindings)} lacks Deny in validationActions"
+    elif related_bindings:
+        first = min(related_bindings)
+        why = f"the binding {first} names the policy {related_bindings[first].get('policyName')}"
     else:
         why = "it has no ValidatingAdmissionPolicyBinding"
     yield f"ValidatingAdmissionPolicy {policies[0]} refuses nothing: {why}"

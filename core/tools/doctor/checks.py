@@ -19,7 +19,7 @@ from fivespot.core.names import CAPI_GROUP
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.remarks import grouped
 
-_MANY: Final = 10
+_MAX_LISTED: Final = 10
 """How many results with the same fix are listed; a fleet has thousands of objects."""
 _ACTS_WITHIN: Final = timedelta(minutes=2)
 """Cluster API sets the phase of a new Machine within seconds."""
@@ -77,17 +77,19 @@ def level_of(severity: ReasonSeverity) -> CheckLevel:
 
 
 def shortened(findings: Iterable[CheckResult]) -> Iterator[CheckResult]:
-    """Yield at most `_MANY` warnings or failures with the same fix, and one result that counts the rest.
+    """Yield at most `_MAX_LISTED` warnings or failures with the same fix, and one that counts the rest.
 
     OK results are all kept. This keeps a report readable when thousands of objects have the same problem.
     """
-    for (level, fix), found in grouped(findings, lambda it: (it.level, it.fix)).items():
-        yield from found if level is CheckLevel.OK else found[:_MANY]
-        if level is not CheckLevel.OK and (rest := len(found) - _MANY) > 0:
-            others = found[_MANY:]
-            subjects = listed({each.subject for each in others})
-            machines = tuple(key for each in others for key in each.machines)
-            yield CheckResult(level, subjects, f"and {rest} more like this", fix, machines)
+    for (level, fix), results in grouped(findings, lambda result: (result.level, result.fix)).items():
+        if level is CheckLevel.OK:
+            yield from results
+            continue
+        yield from results[:_MAX_LISTED]
+        if omitted := results[_MAX_LISTED:]:
+            subjects = listed({result.subject for result in omitted})
+            machines = tuple(key for result in omitted for key in result.machines)
+            yield CheckResult(level, subjects, f"and {len(omitted)} more like this", fix, machines)
 
 
 def kind_missing(kind: Kind, *, needed: bool) -> CheckResult:
@@ -95,8 +97,8 @@ def kind_missing(kind: Kind, *, needed: bool) -> CheckResult:
 
     It is a failure, or only a warning if the kind is not `needed`: a provider kind that no machine uses.
     """
-    found = failed if needed else warning
-    return found(kind.name, f"{kind.api_version} is not served", f"install the CRDs: {INSTALL_CRDS}")
+    report = failed if needed else warning
+    return report(kind.name, f"{kind.api_version} is not served", f"install the CRDs: {INSTALL_CRDS}")
 
 
 def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> CheckResult:
@@ -107,25 +109,25 @@ def kind_installed(kind: Kind, installed: Mapping[str, Any] | None) -> CheckResu
         installed: the CRD in the cluster; None if the user may not read it.
     """
     if installed is not None:
-        wanted = _schema(crd(kind), kind.version)
-        found = _schema(installed, kind.version)
-        if lacking := list(_lacking(wanted, found, "")):
-            effect = f"it lacks {listed(lacking, _MANY)}, which the server drops from every object"
+        wanted = _schema_of_version(crd(kind), kind.version)
+        found = _schema_of_version(installed, kind.version)
+        if lacking := list(_missing_fields(wanted, found, "")):
+            effect = f"it lacks {listed(lacking, _MAX_LISTED)}, which the server drops from every object"
             message = f"the installed CRD is of another version: {effect}"
             return failed(kind.name, message, f"install the CRDs of this version: {INSTALL_CRDS}")
-        if kind.allowed is not None and (other := _other_groups(kind, kind.allowed, wanted, found)):
+        if kind.allowed is not None and (other := _api_groups_warning(kind, kind.allowed, wanted, found)):
             return other
     return ok(kind.name, f"{kind.api_version} is served")
 
 
-def _other_groups(kind: Kind, allowed: AllowedGroups, wanted: Any, found: Any) -> CheckResult | None:
+def _api_groups_warning(kind: Kind, allowed: AllowedGroups, wanted: Any, found: Any) -> CheckResult | None:
     """Return a warning if the installed CRD allows other API groups than `allowed`; else None.
 
     `wanted` is the schema that this command would install, and `found` is the cluster's. The groups are those
     from which a machine may embed bootstrap and infrastructure objects.
     """
     for template in ("bootstrapSpec", "infrastructureSpec"):
-        if _pattern(wanted, template) != _pattern(found, template):
+        if _api_version_pattern(wanted, template) != _api_version_pattern(found, template):
             options = " ".join(
                 [f"--bootstrap-group {group}" for group in allowed.bootstrap]
                 + [f"--infrastructure-group {group}" for group in allowed.infrastructure]
@@ -138,34 +140,34 @@ def _other_groups(kind: Kind, allowed: AllowedGroups, wanted: Any, found: Any) -
     return None
 
 
-def _pattern(schema: Any, template: str) -> Any:
+def _api_version_pattern(schema: Any, template: str) -> Any:
     """Return the regular expression with which a CRD's schema limits `spec.<template>.apiVersion`, if any."""
     for name in ("spec", template, "apiVersion"):
         schema = (schema.get("properties") or {}).get(name) or {}
     return schema.get("pattern")
 
 
-def _schema(definition: Mapping[str, Any], version: str) -> Any:
+def _schema_of_version(definition: Mapping[str, Any], version: str) -> Any:
     """Return the OpenAPI schema of one version of a CRD; empty if the CRD lacks that version."""
     versions = definition.get("spec", {}).get("versions", [])
     found: Mapping[str, Any] = next((entry for entry in versions if entry.get("name") == version), {})
     return found.get("schema", {}).get("openAPIV3Schema", {})
 
 
-def _lacking(wanted: Any, found: Any, path: str) -> Iterator[str]:
-    """Yield the paths of the fields that our CRD schema `wanted` has, and the installed one `found` lacks."""
-    if not isinstance(found, Mapping) or found.get("x-kubernetes-preserve-unknown-fields"):
+def _missing_fields(wanted: Any, installed: Any, path: str) -> Iterator[str]:
+    """Yield the paths of the fields that our CRD schema `wanted` has, and the `installed` one lacks."""
+    if not isinstance(installed, Mapping) or installed.get("x-kubernetes-preserve-unknown-fields"):
         return
-    for below in ("items", "additionalProperties"):
-        if isinstance(wanted.get(below), Mapping) and isinstance(found.get(below), Mapping):
-            yield from _lacking(wanted[below], found[below], path)
-    has = found.get("properties") or {}
+    for keyword in ("items", "additionalProperties"):
+        if isinstance(wanted.get(keyword), Mapping) and isinstance(installed.get(keyword), Mapping):
+            yield from _missing_fields(wanted[keyword], installed[keyword], path)
+    installed_fields = installed.get("properties") or {}
     for name, schema in (wanted.get("properties") or {}).items():
-        at = f"{path}.{name}" if path else name
-        if name not in has:
-            yield at
+        field_path = f"{path}.{name}" if path else name
+        if name not in installed_fields:
+            yield field_path
         else:
-            yield from _lacking(schema, has[name], at)
+            yield from _missing_fields(schema, installed_fields[name], field_path)
 
 
 def leader(
@@ -217,17 +219,22 @@ def clusters(
     use.
     """
     # A machine without the name of a Cluster has an invalid spec, which `specs` reports.
-    users = Counter(
+    machine_counts = Counter(
         (machine.metadata.namespace, machine.intent.cluster_name)
         for machine in machines
         if machine.intent.cluster_name
     )
-    checked = (_cluster(f"Cluster {'/'.join(key)}", count, found.get(key)) for key, count in users.items())
-    wrong = sorted((finding for finding in checked if finding is not None), key=lambda each: each.subject)
-    return wrong or ([ok("Clusters", f"{len(users)} in use")] if users else [])
+    checked = (
+        _cluster_problem(f"Cluster {'/'.join(key)}", count, found.get(key))
+        for key, count in machine_counts.items()
+    )
+    problems = sorted((finding for finding in checked if finding is not None), key=lambda each: each.subject)
+    if problems or not machine_counts:
+        return problems
+    return [ok("Clusters", f"{len(machine_counts)} in use")]
 
 
-def _cluster(subject: str, count: int, known: Known[ClusterView] | None) -> CheckResult | None:
+def _cluster_problem(subject: str, count: int, known: Known[ClusterView] | None) -> CheckResult | None:
     """Return the problem of a Cluster that `count` machines name; None if it has none.
 
     `known` is None if the Cluster does not exist.
@@ -261,17 +268,19 @@ def cluster_api_missing(why: str, *, needed: bool) -> CheckResult:
 
 def cluster_api_acts(machines: Sequence[CapiMachineView], now: datetime) -> CheckResult:
     """Check whether the manager of Cluster API runs. It sets a phase on every Machine."""
-    waiting = [
+    unhandled = [
         view.metadata.key
         for view in machines
         if not view.phase
         and view.metadata.created_at is not None
         and now - view.metadata.created_at > _ACTS_WITHIN
     ]
-    if waiting:
-        some = counted(len(waiting), "Machine has", "Machines have")
+    if unhandled:
+        machines_have = counted(len(unhandled), "Machine has", "Machines have")
         fix = "is its manager running? kubectl get deployments -A -l cluster.x-k8s.io/provider"
-        return failed("Cluster API", f"{some} had no phase for minutes, for example {waiting[0]}", fix)
+        return failed(
+            "Cluster API", f"{machines_have} had no phase for minutes, for example {unhandled[0]}", fix
+        )
     handled = sum(bool(view.phase) for view in machines)
     if not handled:
         return ok("Cluster API", "not checked: no Machine of 5-Spot has a phase yet")
@@ -293,23 +302,23 @@ def contract(definition: Mapping[str, Any]) -> CheckResult | None:
 
 def providers(found: Providers, now: datetime) -> list[CheckResult]:
     """Check whether each provider in use has an answer, and whether its controller keeps it current."""
-    wrong = []
-    well = Counter[str]()
+    problems = []
+    healthy_by_kind = Counter[str]()
     for (namespace, reference), provider in sorted(found.items(), key=lambda entry: str(entry[0])):
         subject = f"{reference.kind} {namespace}/{reference.name}"
         verdict = verdict_of(provider, reference)
-        due = overdue_at(verdict)
+        overdue_from = overdue_at(verdict)
         if not verdict.resolved:
             row = row_of(verdict.reason)
             fix = f"{row.remedy}; until then, its machines stay as they are"
-            wrong.append(CheckResult(level_of(row.severity), subject, verdict.message, fix))
-        elif due is not None and now >= due:
+            problems.append(CheckResult(level_of(row.severity), subject, verdict.message, fix))
+        elif overdue_from is not None and now >= overdue_from:
             text = f"should have changed at {verdict.next_transition:%Y-%m-%dT%H:%M:%SZ}, but has not"
-            wrong.append(failed(subject, text, f"is the controller of {reference.kind} running?"))
+            problems.append(failed(subject, text, f"is the controller of {reference.kind} running?"))
         else:
-            well[reference.kind] += 1
-    answering = (
+            healthy_by_kind[reference.kind] += 1
+    healthy = (
         ok(kind, f"{count} in use, {'with an answer' if count == 1 else 'all with an answer'}")
-        for kind, count in sorted(well.items())
+        for kind, count in sorted(healthy_by_kind.items())
     )
-    return [*wrong, *answering]
+    return [*problems, *healthy]

@@ -80,11 +80,12 @@ def replicas(found: Sequence[Deployment], namespace: str, *, has_leader: bool) -
         return
     for app in APPS:
         matching = [each for each in found if each.app == app]
-        yield from (_available(each, namespace) for each in matching)
+        yield from (_check_availability(each, namespace) for each in matching)
         if not matching:
             install = "kubectl apply -k deploy/, or name its namespace with --lease-namespace"
             fix = f"none, if it runs outside the cluster; else {install}"
-            yield (warning if has_leader else failed)(f"Deployment {namespace}/{app}", "does not exist", fix)
+            report = warning if has_leader else failed
+            yield report(f"Deployment {namespace}/{app}", "does not exist", fix)
 
 
 def placement(
@@ -95,11 +96,15 @@ def placement(
     The Nodes named in `lent` count as lent, even if they do not have the consent label yet.
     """
     for deployment in ours(found):
-        refusals: dict[str, list[str]] = {}
+        nodes_by_refusal: dict[str, list[str]] = {}
         for node in nodes:
-            refusals.setdefault(_refusal(deployment.pod, node, lent), []).append(name_of(node))
-        if refusals and "" not in refusals:
-            why = "; ".join(f"{listed(names)}: {refusal}" for refusal, names in sorted(refusals.items()))
+            refusal = _why_unschedulable(deployment.pod, node, lent)
+            nodes_by_refusal.setdefault(refusal, []).append(name_of(node))
+        fits_a_node = "" in nodes_by_refusal
+        if nodes_by_refusal and not fits_a_node:
+            why = "; ".join(
+                f"{listed(names)}: {refusal}" for refusal, names in sorted(nodes_by_refusal.items())
+            )
             fix = (
                 "keep one Node that is not lent, and let the pods select it and tolerate its taints; "
                 "or run the controller outside the cluster"
@@ -107,7 +112,7 @@ def placement(
             yield warning(f"pods of {namespace}/{deployment.name}", f"no Node may take them ({why})", fix)
 
 
-def _refusal(pod: Object, node: Object, lent: Collection[str]) -> str:
+def _why_unschedulable(pod: Object, node: Object, lent: Collection[str]) -> str:
     """Return why a pod of 5-Spot cannot run on this Node; empty if it can.
 
     The Nodes in `lent`, and those with the consent label, are excluded: 5-Spot would end its own pod there.
@@ -121,7 +126,7 @@ def _refusal(pod: Object, node: Object, lent: Collection[str]) -> str:
     return "cordoned" if node.get("spec", {}).get("unschedulable") else ""
 
 
-def _available(deployment: Deployment, namespace: str) -> CheckResult:
+def _check_availability(deployment: Deployment, namespace: str) -> CheckResult:
     """Check that a Deployment of 5-Spot has all its replicas. It fails with none, and warns with too few."""
     subject = f"Deployment {namespace}/{deployment.name}"
     if not deployment.wanted:
@@ -133,4 +138,5 @@ def _available(deployment: Deployment, namespace: str) -> CheckResult:
     elif deployment.available >= deployment.wanted:
         return ok(subject, text)
     fix = f"see why: kubectl describe pods -n {namespace} -l app={deployment.app}"
-    return (warning if deployment.available else failed)(subject, text, fix)
+    report = warning if deployment.available else failed
+    return report(subject, text, fix)

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Iterator
 from datetime import datetime
-from typing import Final
+from typing import Final, NamedTuple
 
 from fivespot.core.api import reasons
 from fivespot.core.api.common import condition
@@ -38,33 +38,42 @@ _OF_OWNER: Final = (Decider.OWNER.value, Decider.RECLAIM.value)
 _NOT_READ: Final = Unknown(reasons.PROVIDER_UNREADABLE)
 
 
+class _Topic(NamedTuple):
+    """A problem that machines can share: a condition's reason, or a field of the spec with its remedy."""
+
+    level: CheckLevel
+    reason_or_field: str
+    remedy: str = ""
+
+
 def problems(
     machines: Iterable[Machine | MachineView], providers: Providers, now: datetime
 ) -> list[CheckResult]:
     """Return the problems in the machines' statuses and specs. Machines with the same one share a result."""
-    groups: dict[tuple[CheckLevel, str, str], dict[str, MachineMessage]] = {}
+    groups: dict[_Topic, dict[str, MachineMessage]] = {}
     for given in machines:
-        placed = given if isinstance(given, Machine) else Machine(view=given)
-        machine = placed.view
-        key = placed.key
-        for each in _troubles(placed, providers, now):
-            remark = remark_on(machine, each.reason, each.message)
-            groups.setdefault((level_of(each.severity), each.reason, ""), {}).setdefault(key, remark)
-        for found in _pitfalls(machine):
-            remark = MachineMessage(key, found.effect, found.effect)
-            groups.setdefault((CheckLevel.WARNING, found.field, found.remedy), {}).setdefault(key, remark)
-    return [
-        CheckResult(
-            level,
-            _SUBJECTS.get(about, about),
-            # The message of a hold adds only the command for one machine.
-            sentence(statement, example=about != HELD),
-            remedy or _fix(about, statement),
-            statement.machines,
-        )
-        for (level, about, remedy), group in groups.items()
-        for statement in (statements if remedy else findings_of)(list(group.values()), about)
-    ]
+        machine = given if isinstance(given, Machine) else Machine(view=given)
+        key = machine.key
+        for each in _troubles(machine, providers, now):
+            topic = _Topic(level_of(each.severity), each.reason)
+            groups.setdefault(topic, {}).setdefault(key, remark_on(machine.view, each.reason, each.message))
+        for pitfall in _pitfalls(machine.view):
+            topic = _Topic(CheckLevel.WARNING, pitfall.field, pitfall.remedy)
+            groups.setdefault(topic, {}).setdefault(key, MachineMessage(key, pitfall.effect, pitfall.effect))
+    results: list[CheckResult] = []
+    for topic, remarks in groups.items():
+        results += _results_on(topic, list(remarks.values()))
+    return results
+
+
+def _results_on(topic: _Topic, remarks: list[MachineMessage]) -> Iterator[CheckResult]:
+    about = topic.reason_or_field
+    summarise = statements if topic.remedy else findings_of
+    for statement in summarise(remarks, about):
+        # The message of a hold adds only the command for one machine.
+        message = sentence(statement, example=about != HELD)
+        fix = topic.remedy or _remedy_with_command(about, statement)
+        yield CheckResult(topic.level, _SUBJECTS.get(about, about), message, fix, statement.machines)
 
 
 def dry_run_problem(machine: MachineView, result: SpecCheck) -> CheckResult | None:
@@ -83,29 +92,34 @@ def dry_run_problem(machine: MachineView, result: SpecCheck) -> CheckResult | No
 def awaiting_release(machine: MachineView) -> ReclaimedMachine | None:
     """Return the reclaim that keeps a machine out, if only a person can end it."""
     hold = reclaimed(machine)
-    return hold if hold and not (hold.leaving or hold.until or hold.next_window or hold.ends) else None
+    if hold is None or hold.leaving:
+        return None
+    ends_by_itself = hold.until or hold.next_window or hold.ends
+    return None if ends_by_itself else hold
 
 
-def _troubles(placed: Machine, providers: Providers, now: datetime) -> Iterator[MachineTrouble]:
+def _troubles(fleet_machine: Machine, providers: Providers, now: datetime) -> Iterator[MachineTrouble]:
     """Yield what needs a person in a machine's status, and what an outdated status does not show yet.
 
     The latter are an unhandled change, an overdue return of the host, and a pause. After an unhandled edit of
     the spec, the stored troubles are left out, except a host that is lent too long. So is a hold that ends by
     itself.
     """
-    machine = placed.view
+    machine = fleet_machine.view
     # Two conditions may have the same reason. The first one is the cause.
-    first: dict[str, MachineTrouble] = {}
-    troubles = [each for each in judge(machine.status, now) if first.setdefault(each.reason, each) is each]
-    context = _context(placed, providers, now)
+    first_by_reason: dict[str, MachineTrouble] = {}
+    for each in judge(machine.status, now):
+        first_by_reason.setdefault(each.reason, each)
+    troubles = first_by_reason.values()
+    context = _reconcile_context(fleet_machine, providers, now)
     change = _unhandled_change(context)
     if machine.status.observed_generation != machine.metadata.generation:
         # The edit may have corrected anything else.
         yield from (each for each in troubles if each.reason == reasons.LENT_TOO_LONG)
-        wanted = (
-            f"; the machine should be {'up' if context.target.up else 'down'}: {change}" if change else ""
-        )
-        yield trouble(reasons.STATUS_OUTDATED, f"the controller has not handled the latest spec{wanted}")
+        message = "the controller has not handled the latest spec"
+        if change:
+            message += f"; the machine should be {'up' if context.target.up else 'down'}: {change}"
+        yield trouble(reasons.STATUS_OUTDATED, message)
     else:
         ends_by_itself = reclaimed(machine) and not awaiting_release(machine)
         yield from (each for each in troubles if not (each.reason == HELD and ends_by_itself))
@@ -113,24 +127,26 @@ def _troubles(placed: Machine, providers: Providers, now: datetime) -> Iterator[
             yield trouble(reasons.STATUS_OUTDATED, f"the controller has not handled this yet: {change}")
     # A status has a deadline only after the controller has seen that the host is due back.
     if is_lent(machine.status) and machine.status.return_deadline is None:
-        due = return_of(context)
-        if due.condition is not None and due.deadline is not None:
-            yield trouble(reasons.LENT_TOO_LONG, messages.lent_too_long(due.deadline, messages.STILL_LENT))
+        host_return = return_of(context)
+        if host_return.condition is not None and host_return.deadline is not None:
+            yield trouble(
+                reasons.LENT_TOO_LONG, messages.lent_too_long(host_return.deadline, messages.STILL_LENT)
+            )
     # A status reports a pause only after it has held up a join or a removal.
-    if placed.paused_by:
-        yield trouble(reasons.PAUSED, f"{paused(placed.paused_by)}, so it neither joins nor leaves")
+    if fleet_machine.paused_by:
+        yield trouble(reasons.PAUSED, f"{paused(fleet_machine.paused_by)}, so it neither joins nor leaves")
 
 
-def _context(placed: Machine, providers: Providers, now: datetime) -> ReconcileContext:
+def _reconcile_context(fleet_machine: Machine, providers: Providers, now: datetime) -> ReconcileContext:
     """Return the context in which a controller would reconcile the machine now, with its target.
 
     The Machine and the Node are not read, so the status stands in for them.
     """
-    machine = placed.view
-    reference = placed.view.intent.schedule
+    machine = fleet_machine.view
+    reference = fleet_machine.view.intent.schedule
     provider = providers.get((machine.metadata.namespace, reference), _NOT_READ) if reference else _NOT_READ
-    cluster = Present(placed.cluster or ClusterView())
-    seen = Observation(
+    cluster = Present(fleet_machine.cluster or ClusterView())
+    observation = Observation(
         machine=machine,
         provider=provider,
         cluster=cluster,
@@ -139,7 +155,7 @@ def _context(placed: Machine, providers: Providers, now: datetime) -> ReconcileC
         host_killed_by=killed_by(machine),
     )
     way: Way[ReconcileContext] = way_of(machine)
-    return way.context_of(seen, now, DEFAULT_POLICY)
+    return way.context_of(observation, now, DEFAULT_POLICY)
 
 
 def _unhandled_change(context: ReconcileContext) -> str:
@@ -150,18 +166,26 @@ def _unhandled_change(context: ReconcileContext) -> str:
     keep, get some minutes first.
     """
     target = context.target
-    since = context.verdict.last_transition
-    kept = stored_keeping(context.machine) if context.status.decided_by in _OF_OWNER else None
-    if kept is not None and later(kept, OVERDUE) <= context.now:
-        return f"the owner's request has ended at {format_instant(kept)}"
+    answered_at = context.verdict.last_transition
+    kept_until = stored_keeping(context.machine) if context.status.decided_by in _OF_OWNER else None
+    if kept_until is not None and later(kept_until, OVERDUE) <= context.now:
+        return f"the owner's request has ended at {format_instant(kept_until)}"
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
-    wanted = is_lent(context.status) if scheduled is None else scheduled.status == "True"
-    # Without any answer, it depends on the Machine. A large fleet needs minutes for a new answer.
-    recent = target.decider is Decider.PROVIDER and since is not None and context.now < later(since, OVERDUE)
-    return "" if target.up is wanted or recent or target.decider is Decider.NEVER_RESOLVED else target.why
+    was_wanted = is_lent(context.status) if scheduled is None else scheduled.status == "True"
+    # Without any answer, it depends on the Machine.
+    if target.up is was_wanted or target.decider is Decider.NEVER_RESOLVED:
+        return ""
+    # A large fleet needs minutes for a new answer.
+    if (
+        target.decider is Decider.PROVIDER
+        and answered_at is not None
+        and context.now < later(answered_at, OVERDUE)
+    ):
+        return ""
+    return target.why
 
 
-def _fix(reason: str, statement: Statement) -> str:
+def _remedy_with_command(reason: str, statement: Statement) -> str:
     """Return the remedy for a reason, with a command that shows the details of the affected machines."""
     machines = statement.machines
     fix = for_each(machines, release_command) if reason == HELD else reasons.row_of(reason).remedy

@@ -6,24 +6,24 @@ from typing import Final
 from fivespot.core.text import counted, listed
 from fivespot.core.tools.remarks import MachineMessage, Statement, grouped, meaning_of, statements
 
-_MOST: Final = 10
+_MAX_RESULTS: Final = 10
 """The most check results for one reason."""
-_NAMED: Final = 20
+_MAX_NAMES: Final = 20
 """The most machines that a suggested command names."""
 
 
 def findings_of(remarks: Sequence[MachineMessage], reason: str) -> list[Statement]:
-    """Group the machines' messages about one reason into at most `_MOST` statements.
+    """Group the machines' messages about one reason into at most `_MAX_RESULTS` statements.
 
     If there would be more, the smallest groups share one statement that has only the general meaning of the
     reason.
     """
     found = statements(remarks, reason)
-    if len(found) <= _MOST:
+    if len(found) <= _MAX_RESULTS:
         return found
     found.sort(key=lambda each: -len(each.remarks))
-    rest = [remark for each in found[_MOST - 1 :] for remark in each.remarks]
-    return [*found[: _MOST - 1], Statement(meaning_of(reason), rest)]
+    rest = [remark for each in found[_MAX_RESULTS - 1 :] for remark in each.remarks]
+    return [*found[: _MAX_RESULTS - 1], Statement(meaning_of(reason), rest)]
 
 
 def sentence(statement: Statement, *, glue: str = ": ", example: bool = True) -> str:
@@ -46,11 +46,11 @@ def sentence(statement: Statement, *, glue: str = ": ", example: bool = True) ->
 def for_each(machines: Sequence[str], command: Callable[..., str]) -> str:
     """Return the text of the commands that cover all these machines, one command for each namespace.
 
-    `command` is called with a namespace, then the names in it. For more than `_NAMED` machines, the result is
-    one command with a placeholder.
+    `command` is called with a namespace, then the names in it. For more than `_MAX_NAMES` machines, the
+    result is one command with a placeholder.
     """
     namespaces = grouped((key.split("/") for key in machines), lambda key: key[0])
-    if len(machines) > _NAMED:
+    if len(machines) > _MAX_NAMES:
         namespace = next(iter(namespaces)) if len(namespaces) == 1 else "NAMESPACE"
         return f"{command(namespace, 'NAME')}; repeat it for each of `machines` in -o json"
     return "; ".join(

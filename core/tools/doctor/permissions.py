@@ -123,26 +123,26 @@ def kubeconfig_roles(secrets: Iterable[tuple[str, str]], subject: Mapping[str, s
         secrets: the namespace and name of each Secret.
         subject: the account that the RoleBindings bind, as an RBAC subject.
     """
-    names: dict[str, list[str]] = {}
+    names_by_namespace: dict[str, list[str]] = {}
     for namespace, name in sorted(set(secrets)):
-        names.setdefault(namespace, []).append(name)
-    found: list[dict[str, Any]] = []
-    for namespace, of_namespace in names.items():
+        names_by_namespace.setdefault(namespace, []).append(name)
+    manifests: list[dict[str, Any]] = []
+    for namespace, secret_names in names_by_namespace.items():
         metadata = {"name": _KUBECONFIG_ROLE, "namespace": namespace}
         verbs = [right.verb for right in KUBECONFIGS]
-        rule = {"apiGroups": [""], "resources": ["secrets"], "resourceNames": of_namespace, "verbs": verbs}
-        role = {"apiGroup": _RBAC, "kind": "Role", "name": _KUBECONFIG_ROLE}
-        found += [
+        rule = {"apiGroups": [""], "resources": ["secrets"], "resourceNames": secret_names, "verbs": verbs}
+        role_ref = {"apiGroup": _RBAC, "kind": "Role", "name": _KUBECONFIG_ROLE}
+        manifests += [
             {"apiVersion": f"{_RBAC}/v1", "kind": "Role", "metadata": metadata, "rules": [rule]},
             {
                 "apiVersion": f"{_RBAC}/v1",
                 "kind": "RoleBinding",
                 "metadata": metadata,
-                "roleRef": role,
+                "roleRef": role_ref,
                 "subjects": [dict(subject)],
             },
         ]
-    return found
+    return manifests
 
 
 def in_use(
@@ -157,17 +157,17 @@ def in_use(
     """
     plurals = sorted(set(kinds))
     names = sorted(set(secrets))
-    found: list[Right] = []
+    narrowed: list[Right] = []
     for right in rights:
         if right.resource == EVERY_KIND:
-            found += [
+            narrowed += [
                 attrs.evolve(right, resource=plural) for group, plural in plurals if group == right.group
             ]
         elif (right.group, right.resource) == ("", "secrets"):
-            found += [attrs.evolve(right, namespace=namespace, name=name) for namespace, name in names]
+            narrowed += [attrs.evolve(right, namespace=namespace, name=name) for namespace, name in names]
         else:
-            found.append(right)
-    return found
+            narrowed.append(right)
+    return narrowed
 
 
 def denials(denied: Iterable[Right]) -> tuple[tuple[str, str], ...]:
@@ -179,19 +179,20 @@ def denials(denied: Iterable[Right]) -> tuple[tuple[str, str], ...]:
     for right in denied:
         grouped.setdefault(attrs.evolve(right, verb=""), []).append(right.verb)
     return tuple(
-        (f"may not {', '.join(verbs)} {_shown(right)}", _grant(right, verbs))
+        (f"may not {', '.join(verbs)} {_denied_resource_text(right)}", _grant_advice(right, verbs))
         for right, verbs in grouped.items()
     )
 
 
-def _shown(right: Right) -> str:
+def _denied_resource_text(right: Right) -> str:
     """Return the resource of a denied permission for a message, with what is lost if it is optional."""
     where = f" in namespace {right.namespace}" if right.namespace else ""
     loss = f", so {right.loss}" if right.loss else ""
-    return f"{right.label}{f' {right.name}' if right.name else ''}{where}{loss}"
+    name = f" {right.name}" if right.name else ""
+    return f"{right.label}{name}{where}{loss}"
 
 
-def _grant(right: Right, verbs: list[str]) -> str:
+def _grant_advice(right: Right, verbs: list[str]) -> str:
     """Return the advice for denied verbs: the RBAC rule to add, or for Secrets a command to run."""
     where = f"a Role in namespace {right.namespace}" if right.namespace else "a ClusterRole"
     named = f", resourceNames: [{right.name}]" if right.name else ""

@@ -28,12 +28,12 @@ from fivespot.core.tools.doctor.checks import CheckResult, ok, warning
 from fivespot.core.tools.doctor.deployments import APPS
 from fivespot.core.tools.doctor.scheduling import Barrier, Object, barriers, selects, tolerates
 
-_PASSING: Final = frozenset({CLOSED_TAINT, LEAVING_TAINT, AGENT_TAINT, MEMORY_TAINT})
+_TEMPORARY_TAINTS: Final = frozenset({CLOSED_TAINT, LEAVING_TAINT, AGENT_TAINT, MEMORY_TAINT})
 """The keys of our taints that come and go. The others stay all day."""
-_NAMED: Final = 10
+_MAX_NAMES: Final = 10
 
 
-class _Desk(NamedTuple):
+class _LentNode(NamedTuple):
     """A lent Node, the taints that it has or will get from 5-Spot, and those of others."""
 
     node: Object
@@ -49,34 +49,53 @@ def daemon_sets(
     `found` are the DaemonSets of a cluster, and `nodes` are its Nodes that `machines` lend.
     """
     specs = {machine.intent.node_name: machine.spec for machine in machines}
-    desks = [_desk(node, specs.get(name_of(node))) for node in nodes]
-    there: list[Object] = []
+    lent_nodes = [_with_taints_split(node, specs.get(name_of(node))) for node in nodes]
+    on_lent_nodes: list[Object] = []
     kept_off: dict[tuple[frozenset[str], bool], list[str]] = {}
     findings = []
-    for each in found:
-        missing = {name_of(it.node): _untolerated(each, it.ours) for it in desks if _belongs_on(each, it)}
-        reached = [node for node, keys in missing.items() if keys <= _PASSING or _is_misscheduled(each)]
-        if add_on := rebooter(each):
-            findings += [_reboots(subject, name_of(each), add_on, reached)] if reached else []
+    for daemon_set in found:
+        name = name_of(daemon_set)
+        untolerated_by_node = {
+            name_of(lent.node): _untolerated(daemon_set, lent.ours)
+            for lent in lent_nodes
+            if _belongs_on(daemon_set, lent)
+        }
+        reached_nodes = [
+            node
+            for node, keys in untolerated_by_node.items()
+            if keys <= _TEMPORARY_TAINTS or _is_misscheduled(daemon_set)
+        ]
+        if add_on := rebooter(daemon_set):
+            if reached_nodes:
+                findings.append(_reboot_warning(subject, name, add_on, reached_nodes))
             continue
-        if keys := frozenset[str]().union(*missing.values()):
-            kept_off.setdefault((keys, serves_pods(each)), []).append(name_of(each))
-        if reached:
-            there.append(each)
+        if untolerated := frozenset[str]().union(*untolerated_by_node.values()):
+            kept_off.setdefault((untolerated, serves_pods(daemon_set)), []).append(name)
+        if reached_nodes:
+            on_lent_nodes.append(daemon_set)
     for (keys, is_needed), names in kept_off.items():
-        findings.append(_kept_off(subject, keys, names, is_needed=is_needed))
+        findings.append(_kept_off_warning(subject, keys, names, is_needed=is_needed))
+    findings += _rollout_warnings(subject, on_lent_nodes)
+    if findings or not nodes:
+        return findings
+    text = f"{len(on_lent_nodes)} on {counted(len(nodes), 'Node')} of spec.node, and none needs a change"
+    return [ok(subject, text)]
+
+
+def _rollout_warnings(subject: str, on_lent_nodes: Iterable[Object]) -> list[CheckResult]:
+    """Warn of the DaemonSets whose rollout one sleeping Node would stall."""
     # The rollout of our agent reaches only lent Nodes, so no server waits for it.
-    if names := [name_of(each) for each in there if _rolls_one_by_one(each) and not is_agent(each)]:
-        text = f"one lent Node that sleeps stops the rollout of these on all Nodes: {listed(names, _NAMED)}"
-        fix = "set updateStrategy.rollingUpdate.maxUnavailable above the number of Nodes that may sleep"
-        findings.append(warning(subject, text, fix))
-    text = f"{len(there)} on {counted(len(nodes), 'Node')} of spec.node, and none needs a change"
-    return findings or ([ok(subject, text)] if nodes else [])
+    names = [name_of(each) for each in on_lent_nodes if _rolls_one_by_one(each) and not is_agent(each)]
+    if not names:
+        return []
+    text = f"one lent Node that sleeps stops the rollout of these on all Nodes: {listed(names, _MAX_NAMES)}"
+    fix = "set updateStrategy.rollingUpdate.maxUnavailable above the number of Nodes that may sleep"
+    return [warning(subject, text, fix)]
 
 
 def is_agent(daemon_set: Object) -> bool:
     """Whether a DaemonSet is that of our node agent. A kustomization may have changed its name."""
-    return AGENT_LABEL in _pod(daemon_set).get("nodeSelector", {})
+    return AGENT_LABEL in _pod_spec(daemon_set).get("nodeSelector", {})
 
 
 def own_pods(pods: Iterable[Object], nodes: Iterable[Object], *, movable: bool = True) -> list[CheckResult]:
@@ -103,18 +122,21 @@ def agents(machines: Iterable[MachineView]) -> list[CheckResult]:
 
     These are closed Nodes, and Nodes in the first minutes of a loan.
     """
-    watched = [each for each in machines if each.intent.node_name and each.spec and each.spec.has_agent]
-    found = []
-    closed = {each.intent.node_name: _agent_reason(each) for each in watched if not is_lent(each.status)}
-    if names := [name for name, reason in closed.items() if reason in {"", reasons.AGENT_STARTING}]:
-        asked = ", or while awayFor asks it" if any(each.intent.away_for for each in watched) else ""
+    with_agent = [each for each in machines if each.intent.node_name and each.spec and each.spec.has_agent]
+    results = []
+    reason_by_closed_node = {
+        each.intent.node_name: _agent_reason(each) for each in with_agent if not is_lent(each.status)
+    }
+    unconfirmed = {"", reasons.AGENT_STARTING}
+    if names := [name for name, reason in reason_by_closed_node.items() if reason in unconfirmed]:
+        asked = ", or while awayFor asks it" if any(each.intent.away_for for each in with_agent) else ""
         text = f"not checked on {listed(names)}: it reports only while lent{asked}"
-        found.append(ok("node agent", f"{text}; on the host, run: 5spot-agent check"))
-    if names := [each.intent.node_name for each in watched if _awaits_agent(each)]:
+        results.append(ok("node agent", f"{text}; on the host, run: 5spot-agent check"))
+    if names := [each.intent.node_name for each in with_agent if _awaits_agent(each)]:
         text = f"has not confirmed the spec on {listed(names)} yet, so the owner may not get the host back"
         fix = f"none, if it is just starting; else install it, or run on the host: sudo {AGENT_PROGRAM} check"
-        found.append(warning("node agent", text, fix))
-    return found
+        results.append(warning("node agent", text, fix))
+    return results
 
 
 def _awaits_agent(machine: MachineView) -> bool:
@@ -127,7 +149,7 @@ def _agent_reason(machine: MachineView) -> str:
     return reason_of(machine.status, reasons.AGENT_READY)
 
 
-def _desk(node: Object, spec: ScheduledMachineSpec | None) -> _Desk:
+def _with_taints_split(node: Object, spec: ScheduledMachineSpec | None) -> _LentNode:
     """Return the Node with its taints, split into those that 5-Spot sets or will set, and all others.
 
     `doctor` needs the split to tell whether it is 5-Spot that keeps a DaemonSet off the Node. Only taints
@@ -135,35 +157,37 @@ def _desk(node: Object, spec: ScheduledMachineSpec | None) -> _Desk:
     """
     ours = {Barrier(CLOSED_TAINT)}
     if spec is not None:
-        hard = (each for each in spec.node_taints if each.effect is not TaintEffect.PREFER_NO_SCHEDULE)
-        ours |= {Barrier(each.key, each.value or "", each.effect.value) for each in hard}
+        blocking = (each for each in spec.node_taints if each.effect is not TaintEffect.PREFER_NO_SCHEDULE)
+        ours |= {Barrier(each.key, each.value or "", each.effect.value) for each in blocking}
         if spec.notice is not None:
             ours.add(Barrier(LEAVING_TAINT))
         if spec.reclaim is not None and spec.reclaim.require_agent:
             ours.add(Barrier(AGENT_TAINT))
     recorded = applied_taints(node["metadata"].get("annotations") or {})
-    keys = {LENT, *_PASSING, *(each.key for each in recorded)}
+    our_keys = {LENT, *_TEMPORARY_TAINTS, *(each.key for each in recorded)}
     present = set(barriers(node))
-    ours |= {each for each in present if each.key in keys}
-    return _Desk(node, ours, present - ours)
+    ours |= {each for each in present if each.key in our_keys}
+    return _LentNode(node, ours, present - ours)
 
 
-def _reboots(subject: str, name: str, add_on: Rebooter, nodes: Sequence[str]) -> CheckResult:
+def _reboot_warning(subject: str, name: str, add_on: Rebooter, nodes: Sequence[str]) -> CheckResult:
     """Warn that the DaemonSet `name` of an add-on, such as kured, may reboot these lent Nodes."""
     text = (
         f"{name} reboots a host {add_on.when}, which ends its owner's open programs; "
-        f"it can run on {listed(nodes, _NAMED)}"
+        f"it can run on {listed(nodes, _MAX_NAMES)}"
     )
     return warning(subject, text, add_on.remedy.format(nodes=" ".join(nodes)))
 
 
-def _kept_off(subject: str, keys: frozenset[str], names: Sequence[str], *, is_needed: bool) -> CheckResult:
+def _kept_off_warning(
+    subject: str, keys: frozenset[str], names: Sequence[str], *, is_needed: bool
+) -> CheckResult:
     """Return the warning for DaemonSets that do not tolerate our taints with these keys.
 
     `is_needed` says that they give pods their network, storage or devices. The fix is then a toleration;
     otherwise it is to keep them off lent Nodes.
     """
-    if lasting := keys - _PASSING:
+    if lasting := keys - _TEMPORARY_TAINTS:
         effect = f"select a lent Node, but get no new pod there, because of the taint {listed(lasting)}"
     elif CLOSED_TAINT in keys:
         effect = "get no new pod on a closed Node, and count as misscheduled"
@@ -177,27 +201,27 @@ def _kept_off(subject: str, keys: frozenset[str], names: Sequence[str], *, is_ne
             "keep them off these Nodes with a node affinity. Only if the pods of a host need one, "
             f"and it never reboots a host, {add}"
         )
-    return warning(subject, f"these {effect}: {listed(names, _NAMED)}", fix)
+    return warning(subject, f"these {effect}: {listed(names, _MAX_NAMES)}", fix)
 
 
-def _pod(daemon_set: Object) -> Object:
+def _pod_spec(daemon_set: Object) -> Object:
     pod: Object = daemon_set["spec"]["template"]["spec"]
     return pod
 
 
 def _untolerated(daemon_set: Object, taints: Iterable[Barrier]) -> set[str]:
     """Return the keys of those taints that the DaemonSet's pods do not tolerate."""
-    return {taint.key for taint in taints if not tolerates(_pod(daemon_set), taint)}
+    return {taint.key for taint in taints if not tolerates(_pod_spec(daemon_set), taint)}
 
 
-def _belongs_on(daemon_set: Object, desk: _Desk) -> bool:
+def _belongs_on(daemon_set: Object, lent_node: _LentNode) -> bool:
     """Whether a DaemonSet would run on this Node if 5-Spot set no taints.
 
     If the DaemonSet has misscheduled pods, foreign taints are ignored too: its pod may be older than they
     are.
     """
-    admitted = _is_misscheduled(daemon_set) or not _untolerated(daemon_set, desk.foreign)
-    return admitted and selects(_pod(daemon_set), desk.node)
+    admitted = _is_misscheduled(daemon_set) or not _untolerated(daemon_set, lent_node.foreign)
+    return admitted and selects(_pod_spec(daemon_set), lent_node.node)
 
 
 def _is_misscheduled(daemon_set: Object) -> bool:

@@ -45,9 +45,10 @@ def selects(pod: Object, node: Object) -> bool:
     """Whether the node selector and the required node affinity of a pod allow a Node."""
     affinity = pod.get("affinity", {}).get("nodeAffinity", {})
     required = affinity.get("requiredDuringSchedulingIgnoredDuringExecution")
-    return pod.get("nodeSelector", {}).items() <= labels_of(node).items() and (
-        required is None or any(matches(term, node) for term in required["nodeSelectorTerms"])
-    )
+    has_selected_labels = pod.get("nodeSelector", {}).items() <= labels_of(node).items()
+    if not has_selected_labels:
+        return False
+    return required is None or any(matches(term, node) for term in required["nodeSelectorTerms"])
 
 
 def matches(term: Object, node: Object) -> bool:
@@ -56,22 +57,22 @@ def matches(term: Object, node: Object) -> bool:
     of_fields = term.get("matchFields", ())
     return (
         bool(of_labels or of_fields)
-        and all(_holds(each, labels_of(node)) for each in of_labels)
-        and all(_holds(each, {"metadata.name": name_of(node)}) for each in of_fields)
+        and all(_meets(each, labels_of(node)) for each in of_labels)
+        and all(_meets(each, {"metadata.name": name_of(node)}) for each in of_fields)
     )
 
 
-def _holds(requirement: Object, found: Mapping[str, str]) -> bool:
-    """Whether a Node's labels or fields, `found`, meet one requirement of a node selector term."""
+def _meets(requirement: Object, attributes: Mapping[str, str]) -> bool:
+    """Whether a Node's labels or fields, `attributes`, meet one requirement of a node selector term."""
     key = requirement["key"]
     operator = requirement["operator"]
     if operator in ("In", "NotIn"):
-        return (found.get(key) in requirement["values"]) is (operator == "In")
+        return (attributes.get(key) in requirement["values"]) is (operator == "In")
     if operator in ("Gt", "Lt"):
         try:
-            value = int(found.get(key, ""))
+            value = int(attributes.get(key, ""))
             limit = int(requirement["values"][0])
         except ValueError:
             return False
         return value > limit if operator == "Gt" else value < limit
-    return (key in found) is (operator == "Exists")
+    return (key in attributes) is (operator == "Exists")

@@ -34,25 +34,25 @@ def tied_volumes(
     volumes: Iterable[Object], nodes: Sequence[Object], lent: Collection[str]
 ) -> list[TiedVolume]:
     """Return the volumes whose node affinity allows only `lent` Nodes. `nodes` has all Nodes."""
-    by_label: dict[tuple[str, str], list[Object]] = {}
+    nodes_by_label: dict[tuple[str, str], list[Object]] = {}
     for node in nodes:
         for label in labels_of(node).items():
-            by_label.setdefault(label, []).append(node)
-    found = []
+            nodes_by_label.setdefault(label, []).append(node)
+    tied = []
     for volume in volumes:
         spec = volume["spec"]
         terms = spec.get("nodeAffinity", {}).get("required", {}).get("nodeSelectorTerms", ())
-        allowed = frozenset(
+        allowed_nodes = frozenset(
             name_of(node)
             for term in terms
-            for node in _candidates(term, nodes, by_label)
+            for node in _candidates(term, nodes, nodes_by_label)
             if matches(term, node)
         )
         in_use = volume.get("status", {}).get("phase") not in _UNUSED
-        if in_use and allowed and all(name in lent for name in allowed):
+        if in_use and allowed_nodes and all(name in lent for name in allowed_nodes):
             claim = name_of({"metadata": spec["claimRef"]}) if spec.get("claimRef", {}).get("name") else ""
-            found.append(TiedVolume(name_of(volume), claim, allowed))
-    return found
+            tied.append(TiedVolume(name_of(volume), claim, allowed_nodes))
+    return tied
 
 
 def stranded(tied: Iterable[TiedVolume], claims: Iterable[Object], subject: str) -> list[CheckResult]:
