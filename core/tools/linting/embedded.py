@@ -38,12 +38,12 @@ def pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
             "this provider erases the disk of the host at every join, with the owner's system and files",
             "to keep them, use a RemoteMachine of k0smotron",
         )
-    yield from _kinds(spec)
-    yield from _versions(spec)
+    yield from _kind_pitfalls(spec)
+    yield from _version_pitfalls(spec)
     # k0smotron replaces the fields of a machine from a pool with those of the PooledRemoteMachine.
     if infrastructure.kind == "RemoteMachine" and not infrastructure.spec.get("pool"):
-        yield from _login(spec)
-        yield from _clean_up(spec)
+        yield from _login_pitfalls(spec)
+        yield from _clean_up_pitfalls(spec)
     elif infrastructure.kind == "RemoteMachine" and spec.accepts_reclaims:
         yield Pitfall(
             f"{_HOST}.pool",
@@ -54,15 +54,16 @@ def pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
         )
 
 
-def _kinds(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
+def _kind_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     """Yield a pitfall for each embedded kind that is a known one in the wrong letter case."""
     for part, embedded in (("bootstrap", spec.bootstrap_spec), ("infrastructure", spec.infrastructure_spec)):
-        if (right := _SPELLINGS.get(embedded.kind.lower(), embedded.kind)) != embedded.kind:
+        correct_spelling = _SPELLINGS.get(embedded.kind.lower(), embedded.kind)
+        if correct_spelling != embedded.kind:
             effect = "the API server does not know the kind in this letter case, so the host never joins"
-            yield Pitfall(f"spec.{part}Spec.kind", embedded.kind, effect, f"write {right}")
+            yield Pitfall(f"spec.{part}Spec.kind", embedded.kind, effect, f"write {correct_spelling}")
 
 
-def _versions(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
+def _version_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     """Yield a pitfall if `spec.version` is needed but missing, or k0smotron would refuse the k0s version."""
     bootstrap = spec.bootstrap_spec
     needing = [kind for kind in (bootstrap.kind, spec.infrastructure_spec.kind) if kind in _NEED_VERSION]
@@ -77,7 +78,7 @@ def _versions(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
         )
 
 
-def _login(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
+def _login_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     """Yield the settings of a RemoteMachine with which k0smotron cannot log in and install the Node."""
     host = spec.infrastructure_spec.spec
     if isinstance(address := host.get("address"), str) and (kind := unusable_kind(address)):
@@ -100,7 +101,7 @@ def _login(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
         )
 
 
-def _clean_up(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
+def _clean_up_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     """Yield a pitfall if k0smotron would leave the kubelet running on the owner's host after a loan."""
     infrastructure = spec.infrastructure_spec
     bootstrap = spec.bootstrap_spec.kind

@@ -99,9 +99,9 @@ class Finding:
 
     def __str__(self) -> str:
         # The value of an unreadable file is its path, which the line already begins with.
-        nothing = self.value is None or self.value == self.file
-        said = self.text if nothing else f"{shown(self.value)}: {self.text}"
-        return located(self.file, self.line, self.level.value, self.object, self.field, said)
+        omits_value = self.value is None or self.value == self.file
+        text = self.text if omits_value else f"{shown(self.value)}: {self.text}"
+        return located(self.file, self.line, self.level.value, self.object, self.field, text)
 
 
 _ORDER: Final = tuple(Level)
@@ -127,17 +127,17 @@ def lint(fleet: Fleet, *, at: datetime | None = None) -> tuple[Finding, ...]:
     providers = Providers(fleet.providers)
     findings = [
         *(_error(problem) for problem in fleet.problems),
-        *_schedules(fleet, at),
-        *_queries(fleet),
-        *_references(fleet),
-        *_hosts(fleet),
-        *_embedded(fleet),
-        *_programs(fleet),
-        *_composites(fleet, providers, at),
-        *_timing(fleet, providers, at),
-        *_overrides(fleet),
-        *_switches(fleet),
-        *_providers(fleet),
+        *_lint_schedules(fleet, at),
+        *_lint_queries(fleet),
+        *_lint_references(fleet),
+        *_lint_shared_hosts(fleet),
+        *_lint_host_setup(fleet),
+        *_lint_programs(fleet),
+        *_lint_composites(fleet, providers, at),
+        *_lint_timing(fleet, providers, at),
+        *_lint_overrides(fleet),
+        *_lint_switches(fleet),
+        *_lint_providers(fleet),
     ]
     return tuple(sorted(findings, key=lambda it: (_ORDER.index(it.level), it.file, it.line)))
 
@@ -154,17 +154,17 @@ def _error(problem: Problem) -> Finding:
     )
 
 
-def _advice(
-    of: Machine | Provider, field: str, value: Any, text: str, level: Level = Level.WARNING
+def _finding(
+    subject: Machine | Provider, field: str, value: Any, text: str, level: Level = Level.WARNING
 ) -> Finding:
     """Return a finding of `lint` about one field of a machine or provider, with its file and line."""
-    label = of.label if isinstance(of, Provider) else f"ScheduledMachine {of.key}"
-    file = of.origin.file
-    line = of.origin.line_of(field)
+    label = subject.label if isinstance(subject, Provider) else f"ScheduledMachine {subject.key}"
+    file = subject.origin.file
+    line = subject.origin.line_of(field)
     return Finding(level=level, file=file, line=line, object=label, field=field, value=value, text=text)
 
 
-def _schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
+def _lint_schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
     """Yield the findings about schedules: no time zone, a calendar that ends, and doubtful hours or dates.
 
     `at` is the present. Without it, nothing is checked that depends on the date.
@@ -172,18 +172,18 @@ def _schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
     for provider in fleet.providers:
         if provider.kind in SCHEDULE_KINDS:
             if provider.body["spec"].get("timezone") is None:
-                yield _advice(provider, "spec.timezone", None, _NO_TIMEZONE, Level.NOTE)
-            ending = _ending(provider, at) if at is not None else None
+                yield _finding(provider, "spec.timezone", None, _NO_TIMEZONE, Level.NOTE)
+            ending = _calendar_end_finding(provider, at) if at is not None else None
             if ending is not None:
                 yield ending
             for advice in lint_schedule(provider.kind, provider.body["spec"], at=at):
                 field = f"spec.{advice.field}" if advice.field else "spec"
                 level = Level.NOTE if advice.usual else Level.WARNING
                 if ending is None or field != ending.field:
-                    yield _advice(provider, field, advice.value, advice.text, level)
+                    yield _finding(provider, field, advice.value, advice.text, level)
 
 
-def _ending(provider: Provider, at: datetime) -> Finding | None:
+def _calendar_end_finding(provider: Provider, at: datetime) -> Finding | None:
     """Return the finding about a schedule whose calendar or holidays have run out by `at`, or soon will.
 
     After that day, the schedule is never active, or knows no holidays. Return None if there is nothing to
@@ -198,37 +198,37 @@ def _ending(provider: Provider, at: datetime) -> Finding | None:
         text = end.warning(at)
     elif provider.kind == CAPITAL_MARKETS.name:
         text = missing_holidays(provider.body["spec"].get("holidays") or (), at)
-    return _advice(provider, field, None, text, level) if text else None
+    return _finding(provider, field, None, text, level) if text else None
 
 
-def _queries(fleet: Fleet) -> Iterator[Finding]:
+def _lint_queries(fleet: Fleet) -> Iterator[Finding]:
     """Yield a warning for each Prometheus query that answers wrongly because a comparison lacks `bool`."""
     for provider in fleet.providers:
         if provider.kind == PROMETHEUS.name:
             spec = provider.body["spec"]
             if text := query_advice(spec["query"], hold_if_empty=spec.get("onEmpty") == OnEmpty.HOLD.value):
-                yield _advice(provider, "spec.query", spec["query"], text)
+                yield _finding(provider, "spec.query", spec["query"], text)
 
 
-def _composites(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
+def _lint_composites(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
     """Yield a warning for each composite schedule that never has an answer, or has a short gap after `at`."""
     for provider, field, text in composite_pitfalls(fleet, providers, at):
-        yield _advice(provider, field, None, text)
+        yield _finding(provider, field, None, text)
 
 
-def _programs(fleet: Fleet) -> Iterator[Finding]:
+def _lint_programs(fleet: Fleet) -> Iterator[Finding]:
     """Yield the findings about `killIfCommands`: likely mistakes, and entries that match system services."""
     for machine in fleet.machines:
         if machine.view.spec is not None and (entries := machine.view.spec.kill_if_commands):
             for index, text in mistakes(entries):
                 field = f"spec.killIfCommands[{index}]"
-                yield _advice(machine, field, entries[index], text)
+                yield _finding(machine, field, entries[index], text)
             for index, entry in enumerate(entries):
                 if text := service_advice(entry):
-                    yield _advice(machine, f"spec.killIfCommands[{index}]", entry, text, Level.NOTE)
+                    yield _finding(machine, f"spec.killIfCommands[{index}]", entry, text, Level.NOTE)
 
 
-def _references(fleet: Fleet) -> Iterator[Finding]:
+def _lint_references(fleet: Fleet) -> Iterator[Finding]:
     """Yield a warning for each reference to a provider that is missing, or that abstains after `until`."""
     providers = {provider.key: provider for provider in fleet.providers}
     refused = {problem.object for problem in fleet.problems}
@@ -239,7 +239,7 @@ def _references(fleet: Fleet) -> Iterator[Finding]:
         kind, namespace, name = key
         # The label of a problem has no namespace if its document has none.
         is_refused = f"{kind} {namespace}/{name}" in refused or f"{kind} {name}" in refused
-        return None if key in providers or is_refused else _missing(key, providers)
+        return None if key in providers or is_refused else _missing_provider_text(key, providers)
 
     for machine in fleet.machines:
         if (key := machine.provider_key) is None:
@@ -251,13 +251,13 @@ def _references(fleet: Fleet) -> Iterator[Finding]:
                 "refer to a CompositeSpotSchedule that has it in firstOf, before another schedule"
             )
         if text:
-            yield _advice(machine, "spec.schedule.name", key[2], text)
-    for composite, field, member in _members(fleet):
+            yield _finding(machine, "spec.schedule.name", key[2], text)
+    for composite, field, member in _composite_members(fleet):
         if text := missing(member):
-            yield _advice(composite, f"{field}.name", member[2], text)
+            yield _finding(composite, f"{field}.name", member[2], text)
 
 
-def _hosts(fleet: Fleet) -> Iterator[Finding]:
+def _lint_shared_hosts(fleet: Fleet) -> Iterator[Finding]:
     """Yield a warning for each machine that names the same Node or address as another one."""
     users: dict[tuple[str, str], list[Machine]] = {}
     for machine in fleet.machines:
@@ -267,21 +267,23 @@ def _hosts(fleet: Fleet) -> Iterator[Finding]:
         if view.host:
             users.setdefault((view.host, scope), []).append(machine)
     for (host, _), machines in users.items():
-        for machine in machines if len(machines) > 1 else ():
+        if len(machines) == 1:
+            continue
+        for machine in machines:
             other = next(each for each in machines if each is not machine)
             if node := machine.view.intent.node_name:
                 text = f"{other.key} names the same Node, and only one machine can lend it; remove one"
-                yield _advice(machine, "spec.node.name", node, text)
+                yield _finding(machine, "spec.node.name", node, text)
                 continue
             text = (
                 f"{other.key} has the same host; only machines of one namespace take turns on a host, "
                 "so correct the address unless you want that"
             )
             field = "spec.infrastructureSpec.spec.address"
-            yield _advice(machine, field, host, text)
+            yield _finding(machine, field, host, text)
 
 
-def _embedded(fleet: Fleet) -> Iterator[Finding]:
+def _lint_host_setup(fleet: Fleet) -> Iterator[Finding]:
     """Yield the findings about how a host is set up, and whether that protects its owner.
 
     They cover the bootstrap and infrastructure specs, the kubelet's taints, and the owner's share of memory
@@ -290,68 +292,73 @@ def _embedded(fleet: Fleet) -> Iterator[Finding]:
     for machine in fleet.machines:
         if (spec := machine.view.spec) is None:
             continue
-        for found in (*pitfalls(spec), *startup_taint_pitfalls(spec)) if spec.node is None else ():
-            text = f"{found.effect}; {found.remedy}"
-            yield _advice(machine, found.field, found.value, text)
+        if spec.node is None:
+            for pitfall in (*pitfalls(spec), *startup_taint_pitfalls(spec)):
+                yield _finding(machine, pitfall.field, pitfall.value, f"{pitfall.effect}; {pitfall.remedy}")
         if text := closed_taint_advice(spec):
-            yield _advice(machine, "spec.reclaim.requireAgent", None, text, Level.NOTE)
+            yield _finding(machine, "spec.reclaim.requireAgent", None, text, Level.NOTE)
         if text := load_advice(spec):
-            yield _advice(machine, "spec.reclaim.onLoad", None, text)
+            yield _finding(machine, "spec.reclaim.onLoad", None, text)
         if text := memory_advice(spec):
-            yield _advice(machine, "spec.node" if spec.node else "spec.bootstrapSpec", None, text, Level.NOTE)
+            yield _finding(
+                machine, "spec.node" if spec.node else "spec.bootstrapSpec", None, text, Level.NOTE
+            )
 
 
-def _timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
+def _lint_timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
     """Yield a finding for each `spec.notice` or `spec.reclaim.rejoin` that does not fit the schedule."""
     for machine, field, value, text in timing_pitfalls(fleet, providers, at):
         # With `awayFor`, the usual holds end without `rejoin`.
         is_rare = field == "spec.reclaim.rejoin" and machine.view.intent.away_for is not None
-        yield _advice(machine, field, value, text, Level.NOTE if is_rare else Level.WARNING)
+        yield _finding(machine, field, value, text, Level.NOTE if is_rare else Level.WARNING)
     for machine, value, text in unknown_hours(fleet, providers, at):
-        yield _advice(machine, "spec.notice", value, text, Level.NOTE)
+        yield _finding(machine, "spec.notice", value, text, Level.NOTE)
 
 
-def _overrides(fleet: Fleet) -> Iterator[Finding]:
+def _lint_overrides(fleet: Fleet) -> Iterator[Finding]:
     """Find overrides that the controller ignores, and those that replace a provider's answer."""
     for machine in fleet.machines:
         override = override_of(machine.view.metadata.annotations)
         if isinstance(override, InvalidSpec):
             text = f"the override is ignored; {override.remedy}"
-            yield _advice(machine, override.field, override.value, text)
+            yield _finding(machine, override.field, override.value, text)
         elif override is not None:
             text = "during this override, the answer of the provider is ignored"
-            yield _advice(machine, FIELD, str(override), text, Level.NOTE)
+            yield _finding(machine, FIELD, str(override), text, Level.NOTE)
 
 
-def _switches(fleet: Fleet) -> Iterator[Finding]:
+def _lint_switches(fleet: Fleet) -> Iterator[Finding]:
     """Yield a note for each `killSwitch` or `enabled` that a manifest sets to its default.
 
     Each apply of such a manifest would undo what a person has set in an emergency.
     """
     for machine in fleet.machines:
         for field in machine.idle_switches:
-            yield _advice(machine, f"spec.{field}", SWITCHES[field], switch_advice(field), Level.NOTE)
+            yield _finding(machine, f"spec.{field}", SWITCHES[field], switch_advice(field), Level.NOTE)
 
 
-def _missing(key: tuple[str, str, str], providers: Iterable[tuple[str, str, str]]) -> str:
+def _missing_provider_text(key: tuple[str, str, str], providers: Iterable[tuple[str, str, str]]) -> str:
     """Return the message for a provider that is not in the files, with a hint at a similar one."""
     kind, namespace, name = key
     text = (
         f"{kind} {name} is not in these files for namespace {namespace}; until it exists, "
         "the machine stays as it is"
     )
-    elsewhere = sorted(other for of, other, called in providers if (of, called) == (kind, name))
-    if elsewhere:
+    same_name = [
+        (its_kind, its_namespace) for its_kind, its_namespace, its_name in providers if its_name == name
+    ]
+    other_namespaces = sorted(its_namespace for its_kind, its_namespace in same_name if its_kind == kind)
+    if other_namespaces:
         return (
-            f"{text}; the one in namespace {elsewhere[0]} does not count, "
+            f"{text}; the one in namespace {other_namespaces[0]} does not count, "
             "because a machine uses the schedules of its own namespace"
         )
-    if kinds := [of for of, other, called in providers if (other, called) == (namespace, name)]:
-        return f"{text}; there is a {kinds[0]} of this name, so correct one of the two kinds"
-    near = difflib.get_close_matches(
-        name, [called for of, other, called in providers if (of, other) == (kind, namespace)], n=1
-    )
-    return f"{text}; did you mean {near[0]}?" if near else text
+    other_kinds = [its_kind for its_kind, its_namespace in same_name if its_namespace == namespace]
+    if other_kinds:
+        return f"{text}; there is a {other_kinds[0]} of this name, so correct one of the two kinds"
+    candidates = [its_name for *place, its_name in providers if place == [kind, namespace]]
+    similar_names = difflib.get_close_matches(name, candidates, n=1)
+    return f"{text}; did you mean {similar_names[0]}?" if similar_names else text
 
 
 def _abstains(provider: Provider) -> bool:
@@ -359,32 +366,37 @@ def _abstains(provider: Provider) -> bool:
     return provider.kind == MANUAL.name and (provider.body.get("spec") or {}).get("then") == "Abstain"
 
 
-def _providers(fleet: Fleet) -> Iterator[Finding]:
+def _lint_providers(fleet: Fleet) -> Iterator[Finding]:
     """Find providers without a reference, and those whose answer only their own controller can compute."""
-    used = {machine.provider_key for machine in fleet.machines} | {key for _, _, key in _members(fleet)}
+    used = {machine.provider_key for machine in fleet.machines}
+    used |= {key for _, _, key in _composite_members(fleet)}
     # A refused object may have the reference. Deleting the provider would then be wrong.
-    complete = not any(
-        it.object.startswith((SCHEDULED_MACHINE.name, COMPOSITE.name)) for it in fleet.problems
+    all_references_known = not any(
+        problem.object.startswith((SCHEDULED_MACHINE.name, COMPOSITE.name)) for problem in fleet.problems
     )
     for provider in fleet.providers:
         if provider.key not in used:
-            text = "no machine refers to it" + ("" if complete else ", unless one with an error does")
-            yield _advice(provider, "metadata.name", provider.name, text)
+            text = "no machine refers to it"
+            if not all_references_known:
+                text += ", unless one with an error does"
+            yield _finding(provider, "metadata.name", provider.name, text)
         elif provider.kind not in BY_KIND:
             active = answer_in(provider.body.get("status"))
-            what = (
+            status_text = (
                 f"status.active: {str(active).lower()}"
                 if active is not None
                 else "without status.active, its machines stay as they are"
             )
-            text = f"5-Spot cannot compute this kind, so simulations use its status: {what}"
-            yield _advice(provider, "kind", provider.kind, text, Level.NOTE)
+            text = f"5-Spot cannot compute this kind, so simulations use its status: {status_text}"
+            yield _finding(provider, "kind", provider.kind, text, Level.NOTE)
 
 
-def _members(fleet: Fleet) -> Iterator[tuple[Provider, str, tuple[str, str, str]]]:
+def _composite_members(fleet: Fleet) -> Iterator[tuple[Provider, str, tuple[str, str, str]]]:
     """Yield each reference of a composite: the composite, the field, and the key of the member."""
     for provider in fleet.providers:
-        for operator, members in provider.body["spec"].items() if provider.kind == COMPOSITE.name else ():
+        if provider.kind != COMPOSITE.name:
+            continue
+        for operator, members in provider.body["spec"].items():
             for index, member in enumerate(members or ()):
                 key = (member["kind"], provider.namespace, member["name"])
                 yield provider, f"spec.{operator}[{index}]", key

@@ -38,8 +38,8 @@ def unknown_hours(
             yield machine, spec.notice.text, found
 
 
-def _advice(top: ScheduleReference, members: Members, at: datetime | None) -> str | None:
-    """Return why the Node's label `hours-left` is unreliable under the provider `top`; else None.
+def _advice(root: ScheduleReference, members: Members, at: datetime | None) -> str | None:
+    """Return why the Node's label `hours-left` is unreliable under the provider `root`; else None.
 
     The label needs a known end of the loan. A Prometheus query among the provider's members announces none,
     and a third party's kind may not. `members` looks up providers, and `at` is the present.
@@ -57,23 +57,23 @@ def _advice(top: ScheduleReference, members: Members, at: datetime | None) -> st
         logic = members.logic(reference)
         if not isinstance(logic, Composite):
             return isinstance(logic, Timed) and (at is None or logic.schedule.next_transition(at) is not None)
-        answer = active is not (logic.operator == "not")
+        member_answer = not active if logic.operator == "not" else active
         one_is_enough = logic.operator == ("allOf" if active else "anyOf")
-        ends = (announces_end(member, active=answer) for member in logic.references)
+        ends = (announces_end(member, active=member_answer) for member in logic.references)
         return any(ends) if one_is_enough else all(ends)
 
     # timing.py has the warning for a query alone.
-    if top.kind == PROMETHEUS.name or refusal_of([top], members):
+    if root.kind == PROMETHEUS.name or refusal_of([root], members):
         return None
-    query = min((it.label for it in below(top) if it.kind == PROMETHEUS.name), default=None)
+    query = min((it.label for it in below(root) if it.kind == PROMETHEUS.name), default=None)
     if query is None:
-        foreign = min((it.label for it in below(top) if it.kind not in BY_KIND), default=None)
+        foreign = min((it.label for it in below(root) if it.kind not in BY_KIND), default=None)
         text = f"hours-left is known only while {foreign} publishes nextTransitionTime or activeAtLeastUntil"
         return text if foreign else None
-    if announces_end(top, active=True):
+    if announces_end(root, active=True):
         return f"{query} announces no end, so it can remove the Node earlier than its label hours-left says"
     return (
         f"{query} announces no end, so while the machine depends on it, the Node can lack the label "
         "hours-left, and pods that ask for it stay Pending; let them select only the label lent, or limit "
-        f"{top.label} with a time window in allOf"
+        f"{root.label} with a time window in allOf"
     )

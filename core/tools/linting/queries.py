@@ -38,11 +38,13 @@ def comparison_that_keeps_zero(query: str) -> str | None:
     for match in _FILTER.finditer(_without_counts(_NOT_CODE.sub(" ", query))):
         operator = match[1]
         number = float(match[2]) if match[2] else None
-        if (
+        may_equal_zero = not number  # zero, or no literal
+        zero_passes = (
             operator.startswith("<")
-            or (operator == "==" and not number)
+            or (operator == "==" and may_equal_zero)
             or (operator == "!=" and number != 0)
-        ):
+        )
+        if zero_passes:
             return operator
     return None
 
@@ -53,10 +55,13 @@ def _without_counts(code: str) -> str:
     A comparison in them is right as it is: `bool` would change the count.
     """
     kept = ""
-    depth = 0
+    depth_in_count = 0
     for part in re.split("([()])", code):
-        if depth or (part == "(" and _COUNTING.search(kept)):
-            depth += (part == "(") - (part == ")")
+        if part == "(" and (depth_in_count or _COUNTING.search(kept)):
+            depth_in_count += 1
+        elif depth_in_count:
+            if part == ")":
+                depth_in_count -= 1
         else:
             kept += part
     return kept

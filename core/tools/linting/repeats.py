@@ -14,26 +14,26 @@ def as_lines(findings: Sequence[Finding], *, piped: bool) -> Iterator[str]:
 
     In a pipe, each error and warning keeps its line: editors and scripts read these.
     """
-    groups = grouped(findings, _what)
+    groups = grouped(findings, _repeat_key)
     for finding in findings:
-        same = groups[_what(finding)]
+        same = groups[_repeat_key(finding)]
         if len(same) <= FEW or (piped and finding.level is not Level.NOTE):
             yield str(finding)
         elif finding is same[0]:
             yield str(finding)
-            yield f"  {_others(finding, same[1:])}"
+            yield f"  {_repeats_line(finding, same[1:])}"
 
 
-def _what(finding: Finding) -> tuple[Level, str, str]:
+def _repeat_key(finding: Finding) -> tuple[Level, str, str]:
     """Return the key by which findings about different objects count as repeats."""
     return finding.level, finding.field, finding.text
 
 
-def _others(first: Finding, others: Sequence[Finding]) -> str:
+def _repeats_line(first: Finding, others: Sequence[Finding]) -> str:
     """Return the line that stands for the repeats of a printed finding: their number, and some examples."""
-    has_own = any(shown(each.value) != shown(first.value) for each in others)
+    values_differ = any(shown(each.value) != shown(first.value) for each in others)
     count = f"the same {counted(len(others), 'more time')}"
-    if has_own:
+    if values_differ:
         count += ", each with its own value"
-    some = ", ".join(f"{it.object} ({located(it.file, it.line)})" for it in others[: FEW - 1])
-    return f"{count}, such as {some}; -o json lists all"
+    examples = ", ".join(f"{it.object} ({located(it.file, it.line)})" for it in others[: FEW - 1])
+    return f"{count}, such as {examples}; -o json lists all"

@@ -34,15 +34,12 @@ def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
     bootstrap = spec.bootstrap_spec.spec
     kind = spec.bootstrap_spec.kind
     if spec.reclaim is not None and spec.reclaim.require_agent and not has_taint(bootstrap, AGENT_TAINT):
-        yield Pitfall(
-            field="spec.reclaim.requireAgent",
-            value=True,
-            effect="the kubelet registers without the start-up taint, "
-            "so pods may start before the node agent",
-            remedy=f"add {_ENTRIES.get(kind, _TAINT)} to spec.bootstrapSpec.spec.{KUBELET_TAINTS[kind]}"
-            if kind in KUBELET_TAINTS
-            else f"start the kubelet with --register-with-taints={_TAINT}",
-        )
+        if kind in KUBELET_TAINTS:
+            remedy = f"add {_ENTRIES.get(kind, _TAINT)} to spec.bootstrapSpec.spec.{KUBELET_TAINTS[kind]}"
+        else:
+            remedy = f"start the kubelet with --register-with-taints={_TAINT}"
+        effect = "the kubelet registers without the start-up taint, so pods may start before the node agent"
+        yield Pitfall(field="spec.reclaim.requireAgent", value=True, effect=effect, remedy=remedy)
 
 
 def closed_taint_advice(spec: ScheduledMachineSpec) -> str:
@@ -64,19 +61,19 @@ def has_taint(spec: object, key: str, value: str | None = None) -> bool:
     All fields are searched, because each bootstrap provider has its own way to set taints. `value` is None to
     accept any value. In a file, the value is not compared.
     """
-    valued = r"(=[\w.-]*)?" if value is None else f"={re.escape(value)}"
-    as_flag = rf"(?<![\w.-]){re.escape(key)}{valued}:NoSchedule(?![\w-])"
+    value_pattern = r"(=[\w.-]*)?" if value is None else f"={re.escape(value)}"
+    as_flag = rf"(?<![\w.-]){re.escape(key)}{value_pattern}:NoSchedule(?![\w-])"
     in_file = rf"""key["']?:\s*["']?{re.escape(key)}(?![\w.-])"""
-    left: list[Any] = [spec]
-    while left:
-        match left.pop():
+    pending: list[Any] = [spec]
+    while pending:
+        match pending.pop():
             case {"key": found, "effect": "NoSchedule", **rest} if found == key:
                 if value in (None, rest.get("value", "")):
                     return True
             case {**fields}:
-                left.extend(fields.values())
+                pending.extend(fields.values())
             case [*items]:
-                left.extend(items)
+                pending.extend(items)
             case str(text) if "NoSchedule" in text and (re.search(as_flag, text) or re.search(in_file, text)):
                 return True
     return False

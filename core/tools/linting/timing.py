@@ -20,13 +20,15 @@ def timing_pitfalls(
     """
 
     @functools.cache
-    def too_short(key: ProviderKey, needed: timedelta, *, active: bool) -> timedelta | None:
+    def longest_if_too_short(key: ProviderKey, needed: timedelta, *, active: bool) -> timedelta | None:
         """Return the length of the longest coming window (if `active`) or gap, if all are below `needed`.
 
         Return None if one of them is long enough, or may be.
         """
+        if at is None:
+            return None
         lengths = []
-        for period in periods(providers, key, at) if at is not None else ():
+        for period in periods(providers, key, at):
             lengths.append(period.length if period.active is active else timedelta())
             # Only for a schedule does an open period last for ever. A person or a query may end the others.
             if lengths[-1] >= needed or (period.end is None and providers[key].schedule is None):
@@ -46,13 +48,13 @@ def timing_pitfalls(
                     f"{name} announces no end, so the Node gets neither label nor taint; remove spec.notice"
                 )
                 yield machine, "spec.notice", spec.notice.text, text
-            elif window := too_short(key, timedelta(seconds=spec.notice.seconds + 1), active=True):
+            elif window := longest_if_too_short(key, timedelta(seconds=spec.notice.seconds + 1), active=True):
                 text = (
                     f"no window of {name} is longer, so the Node is always tainted and gets no pods; "
                     f"shorten spec.notice to less than {window // timedelta(minutes=1)}m"
                 )
                 yield machine, "spec.notice", spec.notice.text, text
-        if rejoin is not None and too_short(key, LEAST_GAP, active=False) is not None:
+        if rejoin is not None and longest_if_too_short(key, LEAST_GAP, active=False) is not None:
             hold = "the hold of a request by hand" if machine.view.intent.away_for else "the hold"
             text = (
                 f"{name} is never inactive for an hour, so no window ends {hold}; "
