@@ -1,7 +1,7 @@
 """The two fleets that `5spot diff` compares: from two paths, or from a cluster and a path."""
 
 import gc
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING
 
 import attrs
@@ -25,6 +25,7 @@ from fivespot.core.tools.views.obstacles import Obstacles
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.apply_preview import ApplyFlags, Preview
+    from fivespot.adapters.kube.client.gateway import Gateway
 
 
 @attrs.frozen
@@ -45,14 +46,14 @@ class FleetChange:
     nodes: Mapping[str, NodeView] | None = None
 
 
-def _documents(path: str) -> list[Document]:
+def _read_documents(path: str) -> list[Document]:
     """Return the objects at `path`, or end `5spot diff` if a part of them cannot be read."""
     documents, problems = load_documents([path])
     require_no_problems(problems, "compared")
     return documents
 
 
-def _placed(documents: list[Document], namespace: str) -> Iterator[Document]:
+def _consume_into_namespace(documents: list[Document], namespace: str) -> Iterator[Document]:
     """Yield each document, with `namespace` filled in if it has none. This empties the list `documents`.
 
     That frees memory early: the documents take more of it than the fleet that is made from them.
@@ -62,7 +63,7 @@ def _placed(documents: list[Document], namespace: str) -> Iterator[Document]:
         yield in_namespace(documents.pop(), namespace)
 
 
-def _sound(fleet: Fleet) -> Fleet:
+def _checked_fleet(fleet: Fleet) -> Fleet:
     """Return the fleet, or end the command if it has problems.
 
     An empty fleet is accepted: a change may add the first machine or drop the last.
@@ -78,8 +79,14 @@ def from_files(old_path: str, new_path: str, selection: Selection, allowed: Allo
     An object that `new_path` lacks counts as deleted.
     """
     namespace = selection.namespace or DEFAULT_NAMESPACE
-    old = _sound(Fleet.from_documents(_placed(_documents(old_path), namespace), allowed=allowed))
-    new = _sound(applied(_placed(_documents(new_path), namespace), old, prune=True, allowed=allowed))
+    old = _checked_fleet(
+        Fleet.from_documents(_consume_into_namespace(_read_documents(old_path), namespace), allowed=allowed)
+    )
+    new = _checked_fleet(
+        applied(
+            _consume_into_namespace(_read_documents(new_path), namespace), old, prune=True, allowed=allowed
+        )
+    )
     if not old.machines and not new.machines:
         # Without machines, the report would show no changed hours, even after an edit of a schedule.
         message = (
@@ -114,23 +121,27 @@ async def from_cluster(
     """
     from fivespot.adapters.kube.client.apply_preview import preview_apply  # noqa: PLC0415 - not for two paths
     from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415
-    from fivespot.adapters.kube.client.fleet import read_fleet, read_other_machines, with_providers  # noqa: PLC0415
+    from fivespot.adapters.kube.client.fleet import read_fleet, read_other_machines  # noqa: PLC0415
     from fivespot.adapters.kube.doctor.obstacles import read_nodes, read_obstacles  # noqa: PLC0415
 
-    documents = _documents(path)
+    documents = _read_documents(path)
     async with await cluster.connect() as gateway:
-        default = selection.namespace or gateway.namespace
-        named = namespaces_of((in_namespace(each, default) for each in documents), allowed)
-        if not named:
+        default_namespace = selection.namespace or gateway.namespace
+        named_namespaces = namespaces_of(
+            (in_namespace(each, default_namespace) for each in documents), allowed
+        )
+        if not named_namespaces:
             require_sound(Fleet.from_documents(documents, allowed=allowed), [path], "compared")
-        scopes = [selection.scope()] if selection.namespace or selection.all_namespaces else [*named]
-        whole = [Selection(namespace=each, all_namespaces=each is None) for each in scopes]
-        old = _sound(_joined(*[await read_fleet(gateway, each, allowed) for each in whole]))
-        edited = applied_pauses(in_namespace(each, default) for each in documents)
-        placed = (in_namespace(each, default) for each in documents)
+        scopes = (
+            [selection.scope()] if selection.namespace or selection.all_namespaces else [*named_namespaces]
+        )
+        selections = [Selection(namespace=each, all_namespaces=each is None) for each in scopes]
+        old = _checked_fleet(_joined(*[await read_fleet(gateway, each, allowed) for each in selections]))
+        edited_pauses = applied_pauses(in_namespace(each, default_namespace) for each in documents)
+        placed = (in_namespace(each, default_namespace) for each in documents)
         preview = await preview_apply(gateway, placed, old, flags, scopes)
         new = applied(
-            _placed(documents, default),
+            _consume_into_namespace(documents, default_namespace),
             old,
             prune=False,
             allowed=allowed,
@@ -138,12 +149,7 @@ async def from_cluster(
             client_side=not flags.server_side,
         )
         require_no_problems(new.problems or preview.refused, "compared")
-        known = {each.key for each in new.providers}
-        if any(each.provider_key not in known for each in new.machines):
-            # It may be of a third-party kind that no stored machine uses.
-            read = _sound(await with_providers(gateway, new, scopes)).providers
-            unchanged = [each for each in read if each.key not in known]
-            old, new = (attrs.evolve(it, providers=(*it.providers, *unchanged)) for it in (old, new))
+        old, new = await _with_missing_providers(gateway, old, new, scopes)
         obstacles = await read_obstacles(gateway, new.machines, *lease)
         nodes, unread = await read_nodes(gateway, new_nodes(old, new))
         obstacles = attrs.evolve(obstacles, unread=(*obstacles.unread, *unread))
@@ -152,16 +158,37 @@ async def from_cluster(
             if None not in scopes:
                 others = await read_other_machines(gateway, map(str, scopes), allowed)
         except ApiError as error:
-            if {each.view.host for each in new.machines} - {each.view.host for each in old.machines}:
+            old_hosts = {each.view.host for each in old.machines}
+            if any(each.view.host not in old_hosts for each in new.machines):
                 unknown = warning("hosts of other namespaces", f"could not be checked: {error}", "")
                 obstacles = attrs.evolve(obstacles, unread=(*obstacles.unread, unknown))
         await follow_clock(gateway)
-    guesses = tuple(_guesses(preview, old, new, allowed))
-    new = new.with_pauses(obstacles.pauses).with_pauses(edited)
+    guesses = tuple(_guess_warnings(preview, old, new, allowed))
+    new = new.with_pauses(obstacles.pauses).with_pauses(edited_pauses)
     return FleetChange(old.with_pauses(obstacles.pauses), new, obstacles, others, guesses, nodes)
 
 
-def _guesses(preview: "Preview", old: Fleet, new: Fleet, allowed: AllowedGroups) -> Iterator[str]:
+async def _with_missing_providers(
+    gateway: "Gateway", old: Fleet, new: Fleet, scopes: Sequence[str | None]
+) -> tuple[Fleet, Fleet]:
+    """If a new machine names a provider that was not read, read the missing ones into both fleets.
+
+    That provider may be of a third-party kind that no stored machine uses.
+    """
+    from fivespot.adapters.kube.client.fleet import with_providers  # noqa: PLC0415 - not for two paths
+
+    known = {provider.key for provider in new.providers}
+    if all(machine.provider_key in known for machine in new.machines):
+        return old, new
+    stored = _checked_fleet(await with_providers(gateway, new, scopes)).providers
+    missing = [provider for provider in stored if provider.key not in known]
+    return (
+        attrs.evolve(old, providers=(*old.providers, *missing)),
+        attrs.evolve(new, providers=(*new.providers, *missing)),
+    )
+
+
+def _guess_warnings(preview: "Preview", old: Fleet, new: Fleet, allowed: AllowedGroups) -> Iterator[str]:
     """Yield a warning for the objects whose state after the apply could only be guessed.
 
     `preview` has the results of the dry run. Its `unrecorded` objects have no record of an earlier apply, so
@@ -191,23 +218,23 @@ def selected(old: Fleet, new: Fleet, selection: Selection) -> tuple[Fleet, Fleet
 
     If each fleet were filtered alone, a changed label would look like a removed machine.
     """
-    found = selection.of(_joined(old, new))
-    if not found.machines:
+    matching = selection.of(_joined(old, new))
+    if not matching.machines:
         if selection.selector or selection.namespace:
             raise click.ClickException(
                 "no ScheduledMachine matches, so nothing was compared; check -n and -l"
             )
         echo_remarks(warnings=["no ScheduledMachine was compared; check -n and -l"])
     # A machine cannot join while another one has the host.
-    hosts = {it.host_key for it in found.machines if it.view.host}
-    sharing = (it for it in _joined(old, new).machines if it.host_key in hosts)
-    machines = {it.key for it in (*found.machines, *sharing)}
-    providers = {it.key for it in found.providers}
-    old, new = (
-        Fleet(
-            machines=tuple(each for each in fleet.machines if each.key in machines),
-            providers=tuple(each for each in fleet.providers if each.key in providers),
+    hosts = {machine.host_key for machine in matching.machines if machine.view.host}
+    sharing_host = (machine for machine in _joined(old, new).machines if machine.host_key in hosts)
+    machine_keys = {machine.key for machine in (*matching.machines, *sharing_host)}
+    provider_keys = {provider.key for provider in matching.providers}
+
+    def reduced(fleet: Fleet) -> Fleet:
+        return Fleet(
+            machines=tuple(each for each in fleet.machines if each.key in machine_keys),
+            providers=tuple(each for each in fleet.providers if each.key in provider_keys),
         )
-        for fleet in (old, new)
-    )
-    return old, new
+
+    return reduced(old), reduced(new)

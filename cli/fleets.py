@@ -117,7 +117,7 @@ def advice_last() -> Iterator[None]:
         echo_remarks(meta.pop(_ADVICE))
 
 
-def _advise(text: str) -> None:
+def _echo_advice(text: str) -> None:
     """Print a note on standard error; inside `advice_last`, hold it back until that block ends."""
     ctx = click.get_current_context(silent=True)
     if ctx is not None and _ADVICE in ctx.meta:
@@ -127,19 +127,19 @@ def _advise(text: str) -> None:
 
 
 def load_documents(
-    paths: Sequence[str], seen: Callable[["Text"], None] | None = None
+    paths: Sequence[str], on_text: Callable[["Text"], None] | None = None
 ) -> tuple[list["Document"], list["Problem"]]:
     """Read manifests; return the objects of all kinds, and the problems with what cannot be read.
 
-    Skipped files are named on standard error. `seen` is called with the text of each file. The warnings are
-    also kept for `reader_warnings`. If the command has got `-k`, folders are built with kustomize.
+    Skipped files are named on standard error. `on_text` is called with the text of each file. The warnings
+    are also kept for `reader_warnings`. If the command has got `-k`, folders are built with kustomize.
     """
     from fivespot.adapters.files.fleet import read_contents  # noqa: PLC0415 - the YAML reader is only needed here
 
     ctx = click.get_current_context(silent=True)
     with progress("reading manifests"):
         contents = read_contents(
-            paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False), seen=seen
+            paths, kustomize=ctx is not None and ctx.meta.get(_KUSTOMIZE, False), seen=on_text
         )
     warnings = [*map(str, contents.unread)]
     if files := contents.ignored_kustomizations:
@@ -152,7 +152,7 @@ def load_documents(
         ctx.meta[_UNREAD] = (*reader_warnings(), *warnings)
     if files := contents.skipped_files:
         count = counted(len(files), "file that is no manifest", "files that are no manifests")
-        _advise(f"skipped {count}: {listed(files)}")
+        _echo_advice(f"skipped {count}: {listed(files)}")
     return contents.documents, contents.problems
 
 
@@ -186,7 +186,7 @@ def load_fleet(
         del documents  # or the next garbage collection would search them
     if fleet.skipped:
         counts = ", ".join(f"{count} {kind}" for kind, count in fleet.skipped.items())
-        _advise(f"skipped objects of other kinds: {counts}")
+        _echo_advice(f"skipped objects of other kinds: {counts}")
     return fleet
 
 

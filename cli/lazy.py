@@ -40,12 +40,16 @@ def _repeated_options(parent: click.Context, command: click.Command, args: list[
     # The parent has the names of the help option, which click caches in the command.
     ctx = click.Context(command, parent, resilient_parsing=True)
     _, rest, given = command.make_parser(ctx).parse_args(list(args))
-    if isinstance(command, click.Group) and rest and (below := command.get_command(ctx, rest[0])):
-        return _repeated_options(ctx, below, rest[1:])
+    if isinstance(command, click.Group) and rest:
+        subcommand = command.get_command(ctx, rest[0])
+        if subcommand:
+            return _repeated_options(ctx, subcommand, rest[1:])
     return [
-        one.opts[0]
-        for one in command.params
-        if isinstance(one, click.Option) and not (one.multiple or one.is_flag) and given.count(one) > 1
+        param.opts[0]
+        for param in command.params
+        if isinstance(param, click.Option)
+        and not (param.multiple or param.is_flag)
+        and given.count(param) > 1
     ]
 
 
@@ -80,16 +84,20 @@ class LazyGroup(click.Group):
         Click's own suggestions know only the commands that are imported.
         """
         if args[0] not in self.lazy and not ctx.resilient_parsing:
-            import difflib  # noqa: PLC0415 - only after a typo
-
-            begun = [name for name in self.lazy if args[0] and name.startswith(args[0].lower())]
-            if near := begun or difflib.get_close_matches(args[0].lower(), self.lazy, n=1):
-                ctx.fail(f"No such command {args[0]!r}. Did you mean {' or '.join(map(repr, near))}?")
+            similar = self._similar_commands(args[0])
+            if similar:
+                ctx.fail(f"No such command {args[0]!r}. Did you mean {' or '.join(map(repr, similar))}?")
         name, command, rest = super().resolve_command(ctx, args)
         if command is not None and not ctx.resilient_parsing:
             for option in _repeated_options(ctx, command, rest):
                 echo_warning(warning(f"{option} takes one value; only the last one applies"))
         return name, command, rest
+
+    def _similar_commands(self, typed: str) -> list[str]:
+        import difflib  # noqa: PLC0415 - only after a typo
+
+        completions = [name for name in self.lazy if typed and name.startswith(typed.lower())]
+        return completions or difflib.get_close_matches(typed.lower(), self.lazy, n=1)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """List the commands in `--help`, under their headings; click's own method would import them all."""

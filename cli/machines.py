@@ -2,8 +2,9 @@
 
 import asyncio
 import sys
-from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Final, Literal
+from collections import Counter
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, Final, Literal, TextIO
 
 import attrs
 import click
@@ -56,28 +57,28 @@ class MachineResult:
 
     Attributes:
         machine: the machine, as `NAMESPACE/NAME`.
-        told: the error, or else the result as a sentence without its subject, such as `has no override`.
+        text: the error, or else the result as a sentence without its subject, such as `has no override`.
             `message` puts the machine before it.
         details: more fields for the JSON output.
         note: what the command replaces or keeps, also without a subject. It is printed on standard error,
             because scripts read `message`.
         warning: says, also without a subject, that another tool will undo the change, or that the
             controller cannot act on the Node.
-        told_if_blocked: the text that replaces `told` in an outage, if `told` would be false then.
+        text_if_blocked: the text that replaces `text` in an outage, if `text` would be false then.
     """
 
     machine: str
     result: Literal["changed", "unchanged", "failed"]
-    told: str
+    text: str
     details: Mapping[str, Any] = attrs.field(factory=dict)
     note: str = ""
     warning: str = ""
-    told_if_blocked: str = ""
+    text_if_blocked: str = ""
 
     @property
     def message(self) -> str:
-        """The line to print: the error, or the result (`told`) as a sentence that begins with the machine."""
-        return self.told if self.result == "failed" else _sentence([self.machine], self.told)
+        """The line to print: the error, or the result (`text`) as a sentence that begins with the machine."""
+        return self.text if self.result == "failed" else _sentence([self.machine], self.text)
 
 
 @attrs.frozen
@@ -171,75 +172,84 @@ async def change_each(
     machines = [machine.view for machine in fleet.machines]
     results = await asyncio.gather(*map(change_one, machines))
     outages = await read_outages(gateway, machines, *lease)
-    checked = (_checked(*each, outages) for each in zip(results, machines, strict=True))
+    checked = (
+        _adjusted_for_outages(result, machine, outages)
+        for result, machine in zip(results, machines, strict=True)
+    )
     return Outcomes([*checked, *unreadable], outages)
 
 
-def _checked(result: MachineResult, machine: MachineView, outages: Outages) -> MachineResult:
+def _adjusted_for_outages(result: MachineResult, machine: MachineView, outages: Outages) -> MachineResult:
     """Return a command's result for one machine, corrected for the outages that affect the machine.
 
-    If no controller can act on the change, the usual message (`told`) would promise too much, so
-    `told_if_blocked` replaces it. The causes go into the JSON details. A Node that the controller cannot act
+    If no controller can act on the change, the usual message (`text`) would promise too much, so
+    `text_if_blocked` replaces it. The causes go into the JSON details. A Node that the controller cannot act
     on adds a warning.
     """
     if causes := outages.causes(machine):
         result = attrs.evolve(result, details={**result.details, "outages": causes})
-    if result.told_if_blocked and outages.blocks(machine):
-        result = attrs.evolve(result, told=result.told_if_blocked)
+    if result.text_if_blocked and outages.blocks(machine):
+        result = attrs.evolve(result, text=result.text_if_blocked)
     outage = node_outage(machine)
     # Do not quote the same cause twice.
-    if outage is None or outage.why in result.told:
+    if outage is None or outage.why in result.text:
         return result
     return attrs.evolve(result, warning=". It also ".join(filter(None, (outage.warning, result.warning))))
 
 
-def report(found: Outcomes, selection: Selection, output: str, *, dry_run: bool) -> None:
+def report(outcomes: Outcomes, selection: Selection, output: str, *, dry_run: bool) -> None:
     """Print what a command did to each machine, or would do in a dry run, as text or JSON.
 
     The text only counts unchanged machines, unless the user has named them. Warnings, notes and errors go to
     standard error. So does a line of totals, unless the user has named exactly one machine.
     """
-    outcomes = found.results
+    results = outcomes.results
     if output == "json":
-        entries = [
-            {"machine": one.machine, "result": one.result, "message": one.message, **one.details}
-            | ({"warning": _sentence([one.machine], one.warning)} if one.warning else {})
-            for one in outcomes
-        ]
-        echo_json({"dryRun": dry_run, "machines": entries, **outages_as_json(found.outages)})
+        entries = [_result_as_json(result) for result in results]
+        echo_json({"dryRun": dry_run, "machines": entries, **outages_as_json(outcomes.outages)})
     else:
-        results = ("changed", "unchanged") if selection.names else ("changed",)
-        shown = [one for one in outcomes if one.result in results]
-        for line in merged_messages(shown) if sys.stdout.isatty() else (one.message for one in shown):
+        shown_states = ("changed", "unchanged") if selection.names else ("changed",)
+        for line in _lines_for(sys.stdout, [one for one in results if one.result in shown_states]):
             click.echo(line)
-    echo_notes(found)
-    for one in outcomes:
+    echo_notes(outcomes)
+    for one in results:
         if one.result == "failed":
             click.echo(f"Error: {one.message}", err=True)
-    count = [one.result for one in outcomes].count
     if len(selection.names) != 1:
-        click.echo(
-            f"{counted(len(outcomes), 'machine')}: {count('changed')} "
-            f"{'would change' if dry_run else 'changed'}, {count('unchanged')} with nothing to do, "
-            f"{count('failed')} failed",
-            err=True,
-        )
+        click.echo(_totals_line(results, dry_run=dry_run), err=True)
 
 
-def echo_notes(found: Outcomes) -> None:
-    """Print on standard error the outages of the cluster, and each machine's warning and note.
+def _result_as_json(result: MachineResult) -> dict[str, Any]:
+    entry = {"machine": result.machine, "result": result.result, "message": result.message, **result.details}
+    if result.warning:
+        entry["warning"] = _sentence([result.machine], result.warning)
+    return entry
 
-    On a terminal, machines with the same text share a line.
-    """
-    warn_of_outages(found.outages)
-    outcomes = found.results
-    notes = [MachineResult(one.machine, "unchanged", one.note) for one in outcomes if one.note]
-    warnings = [MachineResult(one.machine, "unchanged", one.warning) for one in outcomes if one.warning]
-    of_notes, of_warnings = (
-        merged_messages(each) if sys.stderr.isatty() else [one.message for one in each]
-        for each in (notes, warnings)
+
+def _totals_line(results: Sequence[MachineResult], *, dry_run: bool) -> str:
+    counts = Counter(one.result for one in results)
+    return (
+        f"{counted(len(results), 'machine')}: {counts['changed']} "
+        f"{'would change' if dry_run else 'changed'}, {counts['unchanged']} with nothing to do, "
+        f"{counts['failed']} failed"
     )
-    echo_remarks((f"Note: {line}" for line in of_notes), warnings=of_warnings)
+
+
+def _lines_for(stream: TextIO, results: Sequence[MachineResult]) -> Iterable[str]:
+    """Return the messages of the results. On a terminal, machines with the same text share a line."""
+    if stream.isatty():
+        return merged_messages(results)
+    return [one.message for one in results]
+
+
+def echo_notes(outcomes: Outcomes) -> None:
+    """Print on standard error the outages of the cluster, and each machine's warning and note."""
+    warn_of_outages(outcomes.outages)
+    results = outcomes.results
+    notes = [MachineResult(one.machine, "unchanged", one.note) for one in results if one.note]
+    warnings = [MachineResult(one.machine, "unchanged", one.warning) for one in results if one.warning]
+    note_lines = (f"Note: {line}" for line in _lines_for(sys.stderr, notes))
+    echo_remarks(note_lines, warnings=_lines_for(sys.stderr, warnings))
 
 
 def merged_messages(outcomes: Sequence[MachineResult]) -> Iterator[str]:
@@ -247,19 +257,19 @@ def merged_messages(outcomes: Sequence[MachineResult]) -> Iterator[str]:
 
     With a line for each machine, the earlier output would scroll off the screen.
     """
-    for (_, told), same in grouped(outcomes, lambda one: (one.machine.partition("/")[0], one.told)).items():
-        yield _sentence([one.machine for one in same], told)
+    for (_, text), same in grouped(outcomes, lambda one: (one.machine.partition("/")[0], one.text)).items():
+        yield _sentence([one.machine for one in same], text)
 
 
-def _sentence(machines: Sequence[str], told: str) -> str:
-    """Return `told` with these machines as its subject. They must all be in one namespace.
+def _sentence(machines: Sequence[str], text: str) -> str:
+    """Return `text` with these machines as its subject. They must all be in one namespace.
 
-    `told` is a result without a subject, such as `has no override`. `machines` are `namespace/name`.
+    `text` is a result without a subject, such as `has no override`. `machines` are `namespace/name`.
     """
     namespace = machines[0].partition("/")[0]
     names = [f"sm/{key.partition('/')[2]}" for key in machines]
-    who = f"each of {name_ranges(names, len(names))}" if len(names) > 1 else names[0]
-    return f"{who} in namespace {namespace} {told}"
+    subject = f"each of {name_ranges(names, len(names))}" if len(names) > 1 else names[0]
+    return f"{subject} in namespace {namespace} {text}"
 
 
 def exit_if_unconfirmed(outcomes: Outcomes) -> None:
@@ -289,7 +299,7 @@ def owner_first(machine: MachineView) -> str:
     After an override or a release, the user would otherwise expect the Node to open.
     """
     rule = owner_rule(machine, present())
-    return rule and f". Its owner still comes first: {rule}"
+    return f". Its owner still comes first: {rule}" if rule else ""
 
 
 def stronger_rule(machine: MachineView) -> str:

@@ -107,16 +107,16 @@ def _yaml_writer(*, bulk: bool) -> Callable[[Any], str]:
         """Quotes times and dates, because some YAML readers do not read `09:30` and `2026-12-25` as text."""
 
     # PyYAML quotes only by its own rules. kubectl reads `12e4` and `y` as a number and a boolean.
-    for first, resolvers in Loader.yaml_implicit_resolvers.items():
+    for first_character, resolvers in Loader.yaml_implicit_resolvers.items():
         for tag, pattern in resolvers:
-            Dumper.add_implicit_resolver(tag, pattern, [first])
+            Dumper.add_implicit_resolver(tag, pattern, [first_character])
 
-    def text(dumper: yaml.SafeDumper, value: str) -> yaml.ScalarNode:
+    def represent_text(dumper: yaml.SafeDumper, value: str) -> yaml.ScalarNode:
         """Represent a string; use double quotes if it looks like a time or a date, or is not printable."""
         style = '"' if _CLOCK_OR_DATE.fullmatch(value) or not value.replace("\n", "").isprintable() else None
         return dumper.represent_scalar("tag:yaml.org,2002:str", value, style=style)
 
-    Dumper.add_representer(str, text)
+    Dumper.add_representer(str, represent_text)
     return lambda value: yaml.dump(value, Dumper=Dumper, sort_keys=False, allow_unicode=True, width=120)
 
 
@@ -145,11 +145,12 @@ def clock(at: datetime, zone: tzinfo) -> str:
     except OverflowError:
         local = at
     # strftime is slow, and writes the year 900 with three digits.
-    moved = round((local.utcoffset() or timedelta()).total_seconds())
-    minutes, rest = divmod(abs(moved), 60)
-    offset = f"{'-' if moved < 0 else '+'}{minutes // 60:02}:{minutes % 60:02}" + (
-        f":{rest:02}" if rest else ""
-    )
+    offset_seconds = round((local.utcoffset() or timedelta()).total_seconds())
+    minutes, seconds = divmod(abs(offset_seconds), 60)
+    sign = "-" if offset_seconds < 0 else "+"
+    offset = f"{sign}{minutes // 60:02}:{minutes % 60:02}"
+    if seconds:
+        offset += f":{seconds:02}"
     day = f"{_DAYS[local.weekday()]} {local.year:04}-{local.month:02}-{local.day:02}"
     return f"{day} {local.hour:02}:{local.minute:02}:{local.second:02} {offset}"
 

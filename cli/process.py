@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from fivespot.adapters.kube.runtime.manager import Process
 
 _LOG = logging.getLogger(__name__)
-_END_SECONDS = 8.0
+_SHUTDOWN_SECONDS = 8.0
 """Seconds for a graceful shutdown. After that the work is cancelled, so that the process ends within 10 s."""
 _ABORT_SECONDS = 1.0
 """Seconds for the work to end after it was cancelled."""
@@ -75,18 +75,18 @@ def serve(run: Run, options: ProcessOptions, *, restart: bool, at_end: "AtEnd | 
     if in_pod() and not sys.stderr.isatty():
         at_end = None
     try:
-        asyncio.run(_until_signal(run, options, at_end, restart=restart))
+        asyncio.run(_run_until_signal(run, options, at_end, restart=restart))
     except* FivespotError as group:
-        message = _told(_first(group))
+        message = _exit_message(_first_error(group))
     else:
         return
     # Before 3.11.4, as on Debian 12, Python wraps an error that `except*` raises in a group.
     raise click.ClickException(message)
 
 
-def _first(error: BaseException) -> BaseException:
+def _first_error(error: BaseException) -> BaseException:
     """Return the first error inside nested exception groups, so that the user gets one message."""
-    return _first(error.exceptions[0]) if isinstance(error, BaseExceptionGroup) else error
+    return _first_error(error.exceptions[0]) if isinstance(error, BaseExceptionGroup) else error
 
 
 def _allow_all_open_files() -> None:
@@ -103,7 +103,7 @@ def _allow_all_open_files() -> None:
             return
 
 
-def _told(error: BaseException) -> str:
+def _exit_message(error: BaseException) -> str:
     """Return the message for an error that ends the process, with a remedy if one is known."""
     from fivespot.adapters.kube.client.errors import KindNotServed, LeadershipLost  # noqa: PLC0415 - loaded
 
@@ -124,7 +124,9 @@ async def _connect(gateway: "Gateway") -> None:
     _LOG.info("connected to %s, Kubernetes %s", gateway.label, version)
 
 
-async def _until_signal(run: Run, options: ProcessOptions, at_end: "AtEnd | None", *, restart: bool) -> None:
+async def _run_until_signal(
+    run: Run, options: ProcessOptions, at_end: "AtEnd | None", *, restart: bool
+) -> None:
     """Connect, and call `run` until it ends or a signal stops it; then await `at_end`.
 
     SIGTERM and SIGINT ask for a graceful shutdown. With `at_end`, so does SIGHUP, so that `at_end` also runs
@@ -148,9 +150,9 @@ async def _until_signal(run: Run, options: ProcessOptions, at_end: "AtEnd | None
         loop.add_signal_handler(signal.SIGHUP, hang_up)
     async with await options.cluster.connect() as cluster:
         # With the same identity, a restart need not wait until its own Lease has expired.
-        once = functools.partial(_run_once, run, options, cluster, stop, identity())
+        run_once = functools.partial(_run_once, run, options, cluster, stop, identity())
         try:
-            await (_restarting(once, stop) if restart else once())
+            await (_run_with_restarts(run_once, stop) if restart else run_once())
         finally:
             if at_end is not None:
                 await at_end(cluster)
@@ -160,8 +162,8 @@ async def _until_signal(run: Run, options: ProcessOptions, at_end: "AtEnd | None
         signal.raise_signal(signal.SIGHUP)
 
 
-async def _restarting(once: Callable[[], Awaitable[None]], stop: asyncio.Event) -> None:
-    """Call `once`, which runs the controllers, again after each failure, until it returns or `stop` is set.
+async def _run_with_restarts(run_once: Callable[[], Awaitable[None]], stop: asyncio.Event) -> None:
+    """Run the controllers again after each failure, until `run_once` returns or `stop` is set.
 
     A leader that has lost its Lease thus becomes a standby. Only the first start raises its error, unless
     that is a lost Lease, throttling or an unavailable server. A repeated error is logged once, and retried
@@ -169,33 +171,33 @@ async def _restarting(once: Callable[[], Awaitable[None]], stop: asyncio.Event) 
     """
     from fivespot.adapters.kube.client.errors import LeadershipLost, Throttled, Unavailable  # noqa: PLC0415
 
-    last_error = ""
+    last_message = ""
     while not stop.is_set():
         try:
-            await once()
+            await run_once()
         except* FivespotError as group:
-            kind = type(_first(group))
-            message = str(_first(group))
+            error_type = type(_first_error(group))
+            message = str(_first_error(group))
             # Later, retry every error: an API server that is starting refuses permissions, and lacks CRDs.
-            if not last_error and kind not in (LeadershipLost, Throttled, Unavailable):
+            if not last_message and error_type not in (LeadershipLost, Throttled, Unavailable):
                 raise
         else:
             return
-        repeated = message == last_error and kind is not LeadershipLost
-        if not repeated and not stop.is_set():
+        is_repeated = message == last_message and error_type is not LeadershipLost
+        if not is_repeated and not stop.is_set():
             _LOG.warning("%s; this process does not act now, and keeps trying to restart", message)
-        last_error = message
+        last_message = message
         with contextlib.suppress(TimeoutError):
-            seconds = _RETRY_SECONDS if repeated and kind is not _NoAnswer else _RESTART_SECONDS
+            seconds = _RETRY_SECONDS if is_repeated and error_type is not _NoAnswer else _RESTART_SECONDS
             await asyncio.wait_for(stop.wait(), seconds)
 
 
 async def _run_once(
-    run: Run, options: ProcessOptions, cluster: "Gateway", stop: asyncio.Event, who: str
+    run: Run, options: ProcessOptions, cluster: "Gateway", stop: asyncio.Event, leader_identity: str
 ) -> None:
     """Serve metrics and health, and call `run` once, with new connections, caches and metrics.
 
-    After a lost Lease, the previous ones are stale. `who` is the identity in the leader election.
+    After a lost Lease, the previous ones are stale. `leader_identity` is the identity in the leader election.
     """
     from fivespot.adapters.kube.runtime.manager import Process, readiness  # noqa: PLC0415
     from fivespot.adapters.telemetry.metrics import Metrics  # noqa: PLC0415 - half a second that other commands need not pay
@@ -203,7 +205,7 @@ async def _run_once(
 
     # Do not read the kubeconfig again: its current context may be another cluster by now.
     async with cluster.second_client() as gateway:
-        process = Process(gateway, stop, Metrics(), identity=who)
+        process = Process(gateway, stop, Metrics(), identity=leader_identity)
         gateway.answered = process.metrics.answered
         async with serving(
             process.metrics.registry,
@@ -212,12 +214,12 @@ async def _run_once(
             metrics_port=options.metrics_port,
             health_port=options.health_port,
         ):
-            await _finished(asyncio.ensure_future(_connect(gateway)), stop, grace=0)
+            await _await_or_cancel(asyncio.ensure_future(_connect(gateway)), stop, grace=0)
             if not stop.is_set():
-                await _finished(asyncio.ensure_future(run(process)), stop, grace=_END_SECONDS)
+                await _await_or_cancel(asyncio.ensure_future(run(process)), stop, grace=_SHUTDOWN_SECONDS)
 
 
-async def _finished(work: "asyncio.Future[None]", stop: asyncio.Event, *, grace: float) -> None:
+async def _await_or_cancel(work: "asyncio.Future[None]", stop: asyncio.Event, *, grace: float) -> None:
     """Wait for the work. Cancel it if it has not ended `grace` seconds after `stop`.
 
     The controllers get that time for a graceful shutdown after a signal. If the work fails, raise its error.

@@ -5,7 +5,7 @@ import os
 import sys
 import threading
 from collections.abc import Iterable, Iterator
-from typing import TYPE_CHECKING, Any, Final, TextIO
+from typing import TYPE_CHECKING, Any, Final, NamedTuple, TextIO
 
 import click
 
@@ -17,8 +17,16 @@ if TYPE_CHECKING:
     from rich.text import Text
 
 _PROGRESS_AFTER_SECONDS: Final = 2.0
-_spinners: Final[list[tuple[str, threading.Event, threading.Thread]]] = []
-"""The text of the present spinner, if there is one, the event that stops it, and its thread."""
+
+
+class _Spinner(NamedTuple):
+    text: str
+    stop: threading.Event
+    thread: threading.Thread
+
+
+_spinners: Final[list[_Spinner]] = []
+"""The present spinner, if there is one."""
 
 
 @contextlib.contextmanager
@@ -138,7 +146,7 @@ def progress(doing: str, *, after_seconds: float = _PROGRESS_AFTER_SECONDS) -> I
 @contextlib.contextmanager
 def without_progress() -> Iterator[None]:
     """Hide the spinner during the block, because another program may use the terminal."""
-    paused = [doing for doing, _, _ in _spinners]
+    paused = [spinner.text for spinner in _spinners]
     _stop_spinner()
     yield
     for doing in paused:
@@ -150,15 +158,15 @@ def _start_spinner(doing: str, after_seconds: float) -> None:
     done = threading.Event()
     thread = threading.Thread(target=_spin, args=(doing, after_seconds, done), daemon=True)
     thread.start()
-    _spinners.append((doing, done, thread))
+    _spinners.append(_Spinner(text=doing, stop=done, thread=thread))
 
 
 def _stop_spinner() -> None:
     """Stop the spinner, if there is one, and wait until its thread has erased it from the terminal."""
     if _spinners:
-        _, done, thread = _spinners.pop()
-        done.set()
-        thread.join()
+        spinner = _spinners.pop()
+        spinner.stop.set()
+        spinner.thread.join()
 
 
 def _spin(doing: str, after_seconds: float, done: threading.Event) -> None:
@@ -173,6 +181,6 @@ def _spin(doing: str, after_seconds: float, done: threading.Event) -> None:
     from rich.text import Text  # noqa: PLC0415
 
     spinner = Spinner("dots", Text(doing))
-    to = console(stderr=True)
-    with Live(spinner, console=to, transient=True, redirect_stdout=False, redirect_stderr=False):
+    stderr_console = console(stderr=True)
+    with Live(spinner, console=stderr_console, transient=True, redirect_stdout=False, redirect_stderr=False):
         done.wait()

@@ -32,7 +32,11 @@ def _tree(branch: Branch) -> "Tree":
     from rich.tree import Tree  # noqa: PLC0415 - only composites need rich
 
     name = f"{branch.provider} ({branch.operator})" if branch.operator else branch.provider
-    why = "see above" if branch.repeated else "" if branch.members else one_line(branch.why)
-    tree = Tree(f"{'=> ' if branch.decides else ''}{name} {_ANSWERS[branch.active]}{why and f': {why}'}")
+    label = f"{'=> ' if branch.decides else ''}{name} {_ANSWERS[branch.active]}"
+    if branch.repeated:
+        label += ": see above"
+    elif not branch.members and (why := one_line(branch.why)):
+        label += f": {why}"
+    tree = Tree(label)
     tree.children = [_tree(member) for member in branch.members]
     return tree

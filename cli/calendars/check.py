@@ -21,7 +21,7 @@ from fivespot.core.tools.calendar.intervals import differences
 from fivespot.core.tools.calendar.origin import CalendarOrigin, origin_of
 from fivespot.core.tools.calendar.sessions import SessionCalendar
 
-_SHOWN: Final = 20
+_MAX_SHOWN: Final = 20
 """The most differences that are printed for one schedule."""
 
 
@@ -35,33 +35,42 @@ def compare_manifest(path: str, ics: Path | None) -> None:
     """
     fleet = load_fleet([path])
     require_sound(fleet, [path], "compared")
-    made = [origin for provider in fleet.providers if (origin := origin_of(provider))]
-    if not made:
+    origins = [origin for provider in fleet.providers if (origin := origin_of(provider))]
+    if not origins:
         remedy = "--check needs schedules that this command printed"
         raise click.ClickException(f"no schedule in {path} has the annotation {CALENDAR}; {remedy}")
-    file = ics.name if ics is not None else None
+    file_name = ics.name if ics is not None else None
     fold_lines(sys.stdout)
-    chosen = [origin for origin in made if origin.file == file]
-    others = ", ".join(sorted({origin.calendar for origin in made if origin.file != file}))
+    chosen = [origin for origin in origins if origin.file == file_name]
+    other_sources = ", ".join(sorted({origin.calendar for origin in origins if origin.file != file_name}))
     if not chosen and ics is None:
-        raise click.UsageError(f"the schedules in {path} were made from {others}; name that file with --ics")
+        raise click.UsageError(
+            f"the schedules in {path} were made from {other_sources}; name that file with --ics"
+        )
     if not chosen:
-        message = f"no schedule in {path} was made from {file}; they were made from {others}"
+        message = f"no schedule in {path} was made from {file_name}; they were made from {other_sources}"
         raise click.ClickException(message)
     for origin in chosen:
-        if (end := calendar_end(origin.provider.body)) and (warning := end.warning(datetime.now(UTC))):
-            echo_remarks(warnings=[f"{origin.provider.label}: {warning}"])
-    differing = [origin for origin in chosen if _differs(origin, ics)]
-    if others:
+        _warn_of_calendar_end(origin)
+    differing = [origin for origin in chosen if _report_differences(origin, ics)]
+    if other_sources:
         remedy = "name that file with --ics" if ics is None else "compare them in a separate run"
-        click.echo(f"Not compared: schedules that were made from {others}; {remedy}.", err=True)
+        click.echo(f"Not compared: schedules that were made from {other_sources}; {remedy}.", err=True)
     if by_hand := [provider.label for provider in fleet.providers if not origin_of(provider)]:
         click.echo(f"Not compared, because this command did not make them: {listed(by_hand)}.", err=True)
     if differing:
         raise click.exceptions.Exit(1)
 
 
-def _differs(origin: CalendarOrigin, ics: Path | None) -> bool:
+def _warn_of_calendar_end(origin: CalendarOrigin) -> None:
+    end = calendar_end(origin.provider.body)
+    if not end:
+        return
+    if warning := end.warning(datetime.now(UTC)):
+        echo_remarks(warnings=[f"{origin.provider.label}: {warning}"])
+
+
+def _report_differences(origin: CalendarOrigin, ics: Path | None) -> bool:
     """Compare one schedule with its source, print the result, and return whether they differ.
 
     The source is the file `ics`; if that is None, it is the exchange that `origin` names. The source is read
@@ -78,14 +87,16 @@ def _differs(origin: CalendarOrigin, ics: Path | None) -> bool:
         timezone = compile_schedule(provider.kind, spec).timezone
         file, calendar = read_events(ics, timezone, days, during, margins)
         source = f"{file.name} ({file.source})"
-        echo_remarks(warnings=(f"{provider.label}: {it}" for it in event_warnings(file, calendar, margins)))
-    found = differences(provider.kind, spec, calendar.open(), calendar.known())
-    if not found:
+        echo_remarks(
+            warnings=(f"{provider.label}: {text}" for text in event_warnings(file, calendar, margins))
+        )
+    mismatches = differences(provider.kind, spec, calendar.open(), calendar.known())
+    if not mismatches:
         click.echo(f"{provider.label}: as {source}, {days[0]} to {days[1]}")
         return False
-    click.echo(f"{provider.label}: {counted(len(found), 'difference')} to {source}:")
-    for difference in found[:_SHOWN]:
-        click.echo(f"  {difference}, and should not be")
-    if len(found) > _SHOWN:
-        click.echo(f"  and {len(found) - _SHOWN} more")
+    click.echo(f"{provider.label}: {counted(len(mismatches), 'difference')} to {source}:")
+    for mismatch in mismatches[:_MAX_SHOWN]:
+        click.echo(f"  {mismatch}, and should not be")
+    if len(mismatches) > _MAX_SHOWN:
+        click.echo(f"  and {len(mismatches) - _MAX_SHOWN} more")
     return True

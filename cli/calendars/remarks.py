@@ -48,21 +48,23 @@ def zone_warning(file: EventFile, *, has_timezone: bool, has_name: bool) -> str 
     that the file has all-day events, or times without a zone.
     """
     name = one_line(file.name)
-    is_home = file.home is not None and canonical(file.home) == canonical(str(file.zone))
-    if not (file.needs_zone or has_timezone or has_name or is_home):
+    is_read_in_home_zone = file.home is not None and canonical(file.home) == canonical(str(file.zone))
+    if not (file.needs_zone or has_timezone or has_name or is_read_in_home_zone):
         return (
             f"these overrides are by the clock of {file.zone}; for a schedule in another zone, add "
             f"--timezone {file.home or 'ZONE'}"
         )
-    if not file.needs_zone or (has_timezone and (file.home is None or file.home_is_guessed)):
+    if not file.needs_zone:
         return None
     if file.home is None or file.home_is_guessed:
-        names = "a time zone only for some events" if file.home else "no single known time zone"
+        if has_timezone:
+            return None
+        named_zones = "a time zone only for some events" if file.home else "no single known time zone"
         return (
-            f"{name} names {names}, so its all-day events and times without a zone are "
+            f"{name} names {named_zones}, so its all-day events and times without a zone are "
             f"read in {file.zone}; add --timezone with the zone of the machines"
         )
-    if is_home:
+    if is_read_in_home_zone:
         return None
     return (
         f"{name} names the time zone {file.home}, but its days are read as days of {file.zone}; "

@@ -27,12 +27,12 @@ def read_events(
     If `timezone` is None, the time zone is taken from the file. `during` says whether the schedule is `open`
     or `closed` during the events. `margins` lengthens each event by `--before` and `--after`.
     """
-    where = zone(timezone) if timezone else None
+    local_zone = zone(timezone) if timezone else None
     first, last = days
     with progress(f"reading {path}"):
-        found = event_file(path, where, first, last, margins)
+        file = event_file(path, local_zone, first, last, margins)
     active = during == "open"
-    return found, EventCalendar(events=found.events, zone=found.zone, first=first, last=last, active=active)
+    return file, EventCalendar(events=file.events, zone=file.zone, first=first, last=last, active=active)
 
 
 def days_of_file(path: Path, timezone: str | None, margins: Margins) -> Days:
@@ -42,12 +42,12 @@ def days_of_file(path: Path, timezone: str | None, margins: Margins) -> Days:
         click.UsageError: its events go on for years, as in a series without an end.
     """
     year = datetime.now(UTC).year
-    every_day = date(FIRST_YEAR, 1, 1), date(year + _YEARS_AHEAD, 12, 31)
-    found, _ = read_events(path, timezone, every_day, "closed", margins)
-    if not found.events:
-        return every_day  # the caller says why there is none
-    first, last = days_of_events(found.events, found.zone)
-    if last.year >= every_day[1].year:
+    widest_range = date(FIRST_YEAR, 1, 1), date(year + _YEARS_AHEAD, 12, 31)
+    file, _ = read_events(path, timezone, widest_range, "closed", margins)
+    if not file.events:
+        return widest_range  # the caller says why there is none
+    first, last = days_of_events(file.events, file.zone)
+    if last.year >= widest_range[1].year:
         raise click.UsageError(
             f"--years is missing, and the events of {path} go on until {last.year} or longer; "
             f"name the days to print, such as --years {year} or --years {year}-03-01/{year}-07-16"
@@ -64,7 +64,7 @@ def read_sessions(
     by `--before` and `--after`. With margins or `closed`, the days beside the range are read too, because
     their sessions can affect it.
     """
-    beside = REACH if margins or during != "open" else timedelta()
+    extra_days = REACH if margins or during != "open" else timedelta()
     with progress(f"reading the calendar of {exchange}"):
-        found = exchange_calendar(exchange, *days, beside)
-    return found, around_sessions(found.calendar, margins, active=during == "open")
+        source = exchange_calendar(exchange, *days, extra_days)
+    return source, around_sessions(source.calendar, margins, active=during == "open")

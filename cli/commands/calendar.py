@@ -36,7 +36,7 @@ _OVERRIDES_NOTE: Final = (
 )
 
 
-def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> Days | None:
+def _parse_years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> Days | None:
     """Click callback: return the first and the last day that `--years` names; None without the option.
 
     The value is `2026`, `2026-2027` or `2026-10-12/2027-02-12`.
@@ -53,7 +53,7 @@ def _years(_ctx: click.Context, _param: click.Parameter, value: str | None) -> D
 @click.argument("exchange", required=False, metavar="[EXCHANGE]")
 @click.option(
     "--years",
-    callback=_years,
+    callback=_parse_years,
     metavar="YEARS",
     help="The years to print, such as 2026 or 2026-2027; with --ics also days, such as "
     "2026-10-12/2027-02-12.  [default: with --ics, from the first event to the last; else required]",
@@ -149,10 +149,7 @@ def command(
     Exit status: 0 if the command succeeds and finds no difference, else 1.
     """  # noqa: D301 - \b is click's mark for a block
     given = set(filter(is_given, ctx.params))
-    try:
-        margins = Margins(before or timedelta(), after or timedelta())
-    except InvalidSpec as error:
-        raise click.BadParameter(error.remedy, param_hint=f"'--{error.field}'") from error
+    margins = _checked_margins(before, after)
     if check is not None:
         if given - {"check", "ics"}:
             message = "--check reads the source from the manifest; remove all other arguments except --ics"
@@ -169,7 +166,7 @@ def command(
         days = years or days_of_file(ics, timezone, margins)
         if years is None and name is not None:
             echo_remarks(warnings=later_term_warnings(days[0], datetime.now(UTC).date()))
-        document = _of_events(
+        document = _manifest_of_events(
             ics,
             days,
             name,
@@ -185,17 +182,32 @@ def command(
         if exchange is None or years is None:
             missing = "EXCHANGE" if exchange is None else "--years"
             raise click.UsageError(f"{missing} is missing: 5spot calendar XNYS --years 2026-2027")
-        if (years[0].strftime("%m%d"), years[1].strftime("%m%d")) != ("0101", "1231"):
+        if not _is_whole_years(years):
             raise click.UsageError(
                 "days in --years need --ics; for an exchange, write years such as 2026-2027"
             )
-        document = _of_exchange(
+        document = _manifest_of_exchange(
             exchange, years, name, namespace, during=during or "open", margins=margins, comment=comment
         )
-    (echo_json if output == "json" else echo_yaml)(document)
+    if output == "json":
+        echo_json(document)
+    else:
+        echo_yaml(document)
 
 
-def _of_exchange(
+def _checked_margins(before: timedelta | None, after: timedelta | None) -> Margins:
+    try:
+        return Margins(before or timedelta(), after or timedelta())
+    except InvalidSpec as error:
+        raise click.BadParameter(error.remedy, param_hint=f"'--{error.field}'") from error
+
+
+def _is_whole_years(days: Days) -> bool:
+    first, last = days
+    return (first.month, first.day) == (1, 1) and (last.month, last.day) == (12, 31)
+
+
+def _manifest_of_exchange(
     exchange: str,
     years: Days,
     name: str | None,
@@ -219,7 +231,7 @@ def _of_exchange(
         "# After the last day the week goes on without holidays: renew it before, and look at what changed."
     )
     usual_name = re.sub("[^a-z0-9]+", "-", source.name.lower()).strip("-")
-    annotations = _made_from(source, calendar, margins)
+    annotations = _source_annotations(source, calendar, margins)
     if during == "closed":
         comment(
             f"# It is active from {span(margins.after)} after each close until {span(margins.before)} before "
@@ -227,10 +239,10 @@ def _of_exchange(
         )
         usual_name = f"{usual_name}-closed"
         annotations[CALENDAR_DURING] = during
-    return _schedule(CAPITAL_MARKETS, name or usual_name, namespace, annotations, spec)
+    return _schedule_manifest(CAPITAL_MARKETS, name or usual_name, namespace, annotations, spec)
 
 
-def _of_events(
+def _manifest_of_events(
     path: Path,
     years: Days,
     name: str | None,
@@ -248,23 +260,11 @@ def _of_events(
     event. End the command if `years` has no usable event.
     """
     source, calendar = read_events(path, timezone, years, during, margins)
-    warnings = list(event_warnings(source, calendar, margins))
-    of_zone = zone_warning(source, has_timezone=timezone is not None, has_name=name is not None)
-    if of_zone and source.events:
-        warnings.insert(0, of_zone)
-    last = last_event_remark(calendar, is_schedule=name is not None)
-    echo_remarks(
-        [*event_notes(source), *([last] if last else [])], warnings=(f"{text}." for text in warnings)
+    _echo_event_remarks(
+        source, calendar, margins, has_timezone=timezone is not None, has_name=name is not None
     )
     if not source.events:
-        days = f"between {calendar.first} and {calendar.last}"
-        left_out = source.cancelled + source.moments
-        raise click.ClickException(
-            f"each event of {path} {days} is cancelled or has no length: {', '.join(left_out)}; "
-            "correct the file"
-            if left_out
-            else f"{path} has no event {days}; check {'--years' if source.unused else 'the file'}"
-        )
+        raise click.ClickException(_why_no_events(path, source, calendar))
     spec = spec_of_events(calendar, alone=name is not None)
     comment(
         f"# {one_line(source.name)}, {calendar.first} to {calendar.last}, by the clock of {calendar.zone}; "
@@ -280,12 +280,37 @@ def _of_events(
         return {"overrides": spec["overrides"]}
     otherwise = "closed" if calendar.active else "open"
     comment(f"# After the last day it is {otherwise} for good: renew it before, and look at what changed.")
-    return _schedule(
-        TIME_BASED, name, namespace, {**_made_from(source, calendar, margins), CALENDAR_DURING: during}, spec
+    return _schedule_manifest(
+        TIME_BASED,
+        name,
+        namespace,
+        {**_source_annotations(source, calendar, margins), CALENDAR_DURING: during},
+        spec,
     )
 
 
-def _made_from(
+def _echo_event_remarks(
+    source: EventFile, calendar: EventCalendar, margins: Margins, *, has_timezone: bool, has_name: bool
+) -> None:
+    warnings = list(event_warnings(source, calendar, margins))
+    wrong_zone = zone_warning(source, has_timezone=has_timezone, has_name=has_name)
+    if wrong_zone and source.events:
+        warnings.insert(0, wrong_zone)
+    remarks = list(event_notes(source))
+    if last_event := last_event_remark(calendar, is_schedule=has_name):
+        remarks.append(last_event)
+    echo_remarks(remarks, warnings=(f"{text}." for text in warnings))
+
+
+def _why_no_events(path: Path, source: EventFile, calendar: EventCalendar) -> str:
+    days = f"between {calendar.first} and {calendar.last}"
+    if left_out := source.cancelled + source.moments:
+        names = ", ".join(left_out)
+        return f"each event of {path} {days} is cancelled or has no length: {names}; correct the file"
+    return f"{path} has no event {days}; check {'--years' if source.unused else 'the file'}"
+
+
+def _source_annotations(
     source: ExchangeCalendar | EventFile, calendar: SessionCalendar | EventCalendar, margins: Margins
 ) -> dict[str, str]:
     """Return the annotations that record the source of a schedule. `--check` reads them."""
@@ -297,7 +322,7 @@ def _made_from(
     }
 
 
-def _schedule(
+def _schedule_manifest(
     kind: Kind, name: str, namespace: str | None, annotations: dict[str, str], spec: dict[str, Any]
 ) -> dict[str, Any]:
     """Return the manifest of a schedule. Without `namespace`, kubectl chooses it at the apply."""

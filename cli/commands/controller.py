@@ -156,7 +156,7 @@ def run(
         if last_seen is not None:
             await warn_of_lent_nodes(gateway, allowed, last_seen)
 
-    async def drive(running: Process) -> None:
+    async def run_controllers(running: Process) -> None:
         """Run the machine controller under leader election, and with `--with-providers` the providers too.
 
         First warn of an ignored variable, and of a faulty CRD. At the end, keep the cached machines in
@@ -168,10 +168,11 @@ def run(
                 "CAPI_MACHINE_API_VERSION=%s is ignored: the controller asks the API server; unset it",
                 version,
             )
-        kind = await examine_kind(running.gateway, scheduled_machine(allowed), needed=True)
+        kind = scheduled_machine(allowed)
+        crd_check = await examine_kind(running.gateway, kind, needed=True)
         # Without the CRD, the controller ends with a message of its own.
-        if kind.level is not CheckLevel.OK and kind != kind_missing(scheduled_machine(allowed), needed=True):
-            _LOG.warning("%s: %s; %s", kind.subject, kind.message, kind.fix)
+        if crd_check.level is not CheckLevel.OK and crd_check != kind_missing(kind, needed=True):
+            _LOG.warning("%s: %s; %s", crd_check.subject, crd_check.message, crd_check.fix)
         controller = MachineController(
             running.gateway,
             SystemClock(),
@@ -199,4 +200,4 @@ def run(
             # A restart may end before it has listed the machines.
             last_seen = controller.machines() or last_seen or []
 
-    serve(drive, process, restart=restarts(on_lost_lease, trial=with_providers), at_end=at_end)
+    serve(run_controllers, process, restart=restarts(on_lost_lease, trial=with_providers), at_end=at_end)

@@ -40,19 +40,19 @@ def command(output: str | None, schemas: Path | None, allowed: "AllowedGroups") 
 
     Without options, the command prints them as one YAML stream, for `kubectl apply --server-side -f -`.
     """
-    every = kinds(allowed)
+    all_kinds = kinds(allowed)
     if schemas is not None:
-        for kind in every:
+        for kind in all_kinds:
             write(
                 schemas / f"{kind.name.lower()}_{kind.version}.json",
                 json.dumps(json_schema(kind), indent=2) + "\n",
             )
     if output == "json":
-        echo_json_list(map(crd, every))
+        echo_json_list(map(crd, all_kinds))
     elif output == "yaml" or (output is None and schemas is None):
-        click.echo("---\n".join(text_of(kind) for kind in every), nl=False)
+        click.echo("---\n".join(text_of(kind) for kind in all_kinds), nl=False)
     elif output is not None:
-        for kind in every:
+        for kind in all_kinds:
             write(Path(output) / file_name(kind), text_of(kind))
 
 

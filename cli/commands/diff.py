@@ -99,7 +99,7 @@ def command(
         raise click.UsageError("--server-side and --field-manager need a cluster; leave out OLD")
     if force_conflicts and not server_side:
         raise click.UsageError("--force-conflicts only works with --server-side")
-    with _errors_above_one(), advice_last():
+    with _exit_with_2_on_error(), advice_last():
         with progress("comparing"):
             if old_paths:
                 change = from_files(old_paths[0], new_path, selection, allowed)
@@ -115,29 +115,33 @@ def command(
                 )
             old, new = selected(change.old, change.new, selection)
             begin, until = time_range(start, end, new if new.machines else old, display_tz)
-            found = with_first_drains(compare(old, new, begin, until, display_tz), old, new, change.nodes)
-        stopped = (f"{each.subject}: {each.message}" for each in change.obstacles.outages.findings)
-        everywhere = (*change.others.machines, *change.new.machines)
-        hosts = shared_hosts(everywhere, {each.key for each in new.machines})
+            difference = with_first_drains(
+                compare(old, new, begin, until, display_tz), old, new, change.nodes
+            )
+        outage_warnings = (f"{each.subject}: {each.message}" for each in change.obstacles.outages.findings)
+        all_machines = (*change.others.machines, *change.new.machines)
+        host_warnings = shared_hosts(all_machines, {each.key for each in new.machines})
         # The reader of a pull request does not see standard error.
-        unread = reader_warnings() if output != "text" else ()
-        found = attrs.evolve(
-            found, warnings=(*unread, *stopped, *hosts, *found.warnings), guesses=change.guesses
+        file_warnings = reader_warnings() if output != "text" else ()
+        difference = attrs.evolve(
+            difference,
+            warnings=(*file_warnings, *outage_warnings, *host_warnings, *difference.warnings),
+            guesses=change.guesses,
         )
         warn_unchecked(change.obstacles.unchecked)
         if kinds := sorted({*change.old.skipped, *change.new.skipped}):
             echo_remarks([f"edits of these kinds are not listed: {', '.join(kinds)}"])
         try:
-            _print(found, output)
+            _print_report(difference, output)
         except BrokenPipeError:
             # `5spot diff | head` keeps its exit status.
             drop_output()
-    if found.differs:
+    if difference.differs:
         raise click.exceptions.Exit(_DIFFERS)
 
 
 @contextlib.contextmanager
-def _errors_above_one() -> Iterator[None]:
+def _exit_with_2_on_error() -> Iterator[None]:
     """Print any error of the block, even a bug, and exit with status 2.
 
     Status 1 would be wrong: to a pipeline, it means that the fleets differ.
@@ -154,16 +158,16 @@ def _errors_above_one() -> Iterator[None]:
         raise click.exceptions.Exit(_FAILED) from error
 
 
-def _print(found: Difference, output: str) -> None:
+def _print_report(difference: Difference, output: str) -> None:
     """Print the report of `5spot diff` in the format `output`. On a terminal, the warnings come first."""
     if output == "json":
-        echo_json(as_json(found))
+        echo_json(as_json(difference))
     elif output == "markdown":
-        click.echo("\n".join(as_markdown(found)))
+        click.echo("\n".join(as_markdown(difference)))
     else:
         width = terminal_width(sys.stdout)
         console().print(
-            *(folded_text(line, width) for line in as_text(found, warnings_first=bool(width))),
+            *(folded_text(line, width) for line in as_text(difference, warnings_first=bool(width))),
             sep="\n",
             soft_wrap=True,
         )

@@ -64,11 +64,11 @@ def command(
 
     Exit status: 1 if a check has failed, else 0. Warnings do not change it.
     """
-    found: list[Section] = []
+    checked_sections: list[Section] = []
     roles: list[dict[str, Any]] = []
 
-    async def walk() -> None:
-        """Run the checks, and collect their results in `found`; with `--print-roles`, only fill `roles`.
+    async def run_checks() -> None:
+        """Run the checks, and fill `checked_sections`; with `--print-roles`, only fill `roles`.
 
         As text, each section is printed as soon as it is checked, so that the user need not wait for all.
         """
@@ -96,11 +96,11 @@ def command(
                     section = await anext(sections, None)
                 if section is None:
                     return
-                found.append(section)
+                checked_sections.append(section)
                 if output == "text":
                     click.echo("\n".join(_lines(section)))
 
-    asyncio.run(walk())
+    asyncio.run(run_checks())
     if print_roles:
         fold_lines(sys.stdout, "yaml")
         for role in roles:
@@ -110,9 +110,15 @@ def command(
             text = "there are no machines with a kubeconfig yet; create machines, then print the Roles"
             click.echo(text, err=True)
         return
-    findings = [finding for section in found for finding in section.findings]
+    findings = [finding for section in checked_sections for finding in section.findings]
     if output == "json":
-        echo_json([{"section": it.title, **finding_as_json(each)} for it in found for each in it.findings])
+        echo_json(
+            [
+                {"section": checked.title, **finding_as_json(each)}
+                for checked in checked_sections
+                for each in checked.findings
+            ]
+        )
     else:
         click.echo(_summary(findings))
     if any(finding.level is CheckLevel.FAILED for finding in findings):
@@ -123,15 +129,16 @@ def _lines(section: "Section") -> Iterator[str]:
     """Yield the text of one section of `5spot doctor`: its title, and each check result with its fix."""
     yield section.title
     for finding in section.findings:
-        yield f"  {mark_of(finding.level)[0]}  {finding.subject}: {finding.message}"
+        label, _style = mark_of(finding.level)
+        yield f"  {label}  {finding.subject}: {finding.message}"
         if finding.fix:
             yield f"        fix: {finding.fix}"
 
 
 def _summary(findings: list[CheckResult]) -> str:
     """Return the last line of `5spot doctor`: how many checks ran, failed and warned."""
-    wrong = sum(finding.level is CheckLevel.FAILED for finding in findings)
-    doubtful = sum(finding.level is CheckLevel.WARNING for finding in findings)
-    if not wrong and not doubtful:
+    failures = sum(finding.level is CheckLevel.FAILED for finding in findings)
+    warnings = sum(finding.level is CheckLevel.WARNING for finding in findings)
+    if not failures and not warnings:
         return f"{counted(len(findings), 'check')}, nothing to do"
-    return f"{counted(len(findings), 'check')}: {wrong} failed, {counted(doubtful, 'warning')}"
+    return f"{counted(len(findings), 'check')}: {failures} failed, {counted(warnings, 'warning')}"

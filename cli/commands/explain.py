@@ -24,7 +24,7 @@ from fivespot.core.folding import rows_of
 from fivespot.core.names import LEADER_LEASE
 from fivespot.core.text import one_line
 from fivespot.core.tools.explanation import explain
-from fivespot.core.tools.fleet import Fleet
+from fivespot.core.tools.fleet import Fleet, Machine
 from fivespot.core.tools.history import histories, last_write, lost_in_a_row, past_warnings
 from fivespot.core.tools.outages import node_outage
 from fivespot.core.tools.selection import Selection, UnknownMachine, one_called
@@ -92,7 +92,7 @@ def command(
         except UnknownMachine as error:
             raise click.BadParameter(str(error), param_hint="'MACHINE'") from error
         read_at = last_write(fleet) if paths else present()
-        neighbours = [it for it in fleet.sharing_host(machine) if it is not machine]
+        sharing_host = [other for other in fleet.sharing_host(machine) if other is not machine]
         fleet = attrs.evolve(fleet, machines=(machine,))
         when = instant_of(at, "--at", fleet, display_tz=display_tz) if at is not None else present()
         # A cluster's own answers need no computation, and its conditions say what is wrong with them.
@@ -101,15 +101,9 @@ def command(
         echo_remarks(warnings=past_warnings(fleet, when, present()))
         warn_unchecked(obstacles.unchecked)
     explained = explain(
-        attrs.evolve(fleet, machines=(machine, *neighbours)), machine.key, when, stored=at is None
+        attrs.evolve(fleet, machines=(machine, *sharing_host)), machine.key, when, stored=at is None
     )
-    # In files, a missing or old status says nothing about the controller.
-    found = () if paths else (*obstacles.outages.findings, *holdups(fleet, present()))
-    warnings = [one_line(f"{each.subject}: {each.message}") for each in found]
-    if not paths and (outage := node_outage(machine.view)):
-        warnings.append(one_line(f"it {outage.warning}"))
-    if paths and machine.paused_by:
-        warnings.append(f"paused by {machine.paused_by}, so it neither joins nor leaves")
+    warnings = _warnings_of_files(machine) if paths else _warnings_of_cluster(machine, fleet, obstacles)
     history = histories(fleet, read_at, led_until=obstacles.outages.led_until)[0]
     if output == "json":
         window = {"lastWindow": period_as_json(history.last_window)} if history.last_window else {}
@@ -117,18 +111,30 @@ def command(
     else:
         timezone = display_tz or explained.timezone
         # A script gets the released lines, unless the window was lost.
-        is_shown = sys.stdout.isatty() or lost_in_a_row(history) > 0
-        lines = list(
-            as_lines(explained, timezone, warnings, last_window_line(history, timezone) if is_shown else "")
-        )
-        click.echo("\n".join([*lines, "", lines[0]] if _scrolls(lines) else lines))
+        shows_window = sys.stdout.isatty() or lost_in_a_row(history) > 0
+        last_window = last_window_line(history, timezone) if shows_window else ""
+        lines = list(as_lines(explained, timezone, warnings, last_window))
+        if _first_line_scrolls_away(lines):
+            lines += ["", lines[0]]  # the result
+        click.echo("\n".join(lines))
 
 
-def _scrolls(lines: Sequence[str]) -> bool:
-    """Return whether the output is a terminal and so long that its first line, the result, scrolls away.
+def _warnings_of_files(machine: Machine) -> list[str]:
+    """Return only a pause: in files, a missing or old status says nothing about the controller."""
+    if machine.paused_by:
+        return [f"paused by {machine.paused_by}, so it neither joins nor leaves"]
+    return []
 
-    The caller then repeats that line at the end.
-    """
+
+def _warnings_of_cluster(machine: Machine, fleet: Fleet, obstacles: Obstacles) -> list[str]:
+    findings = (*obstacles.outages.findings, *holdups(fleet, present()))
+    warnings = [one_line(f"{finding.subject}: {finding.message}") for finding in findings]
+    if outage := node_outage(machine.view):
+        warnings.append(one_line(f"it {outage.warning}"))
+    return warnings
+
+
+def _first_line_scrolls_away(lines: Sequence[str]) -> bool:
     width, height = shutil.get_terminal_size()
     # A prompt may take two rows.
     return sys.stdout.isatty() and sum(len(rows_of(line, width)) for line in lines) > height - 2

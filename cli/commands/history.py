@@ -92,21 +92,26 @@ def command(
         at = present()
     if not fleet.machines:
         raise click.ClickException("no machine is selected; check -n and -l, or use -A")
-    found = histories(fleet, at, led_until=outages.led_until)
+    machine_histories = histories(fleet, at, led_until=outages.led_until)
     zones = zones_of(fleet) if fleet.providers else set()
     report = HistoryReport(
-        histories=found,
+        histories=machine_histories,
         at=at,
         month=_month_of(month or "this", at),
         label=label,
         timezone=display_tz or (zones.pop() if len(zones) == 1 else "UTC"),
     )
-    _print(report, output, by_month=bool(month or label), is_named=bool(selection.names) and len(found) == 1)
+    _print(
+        report,
+        output,
+        by_month=bool(month or label),
+        is_named=bool(selection.names) and len(machine_histories) == 1,
+    )
     warnings = [*map(str, fleet.problems)]
-    if missing := [each.machine for each in found if not each.windows]:
-        count = counted(len(missing), "machine has", "machines have")
-        warnings.append(f"{count} no record: {listed(missing)}. {_NO_RECORD}")
-    if label and not any(label in each.labels for each in found):
+    if without_record := [each.machine for each in machine_histories if not each.windows]:
+        count = counted(len(without_record), "machine has", "machines have")
+        warnings.append(f"{count} no record: {listed(without_record)}. {_NO_RECORD}")
+    if label and not any(label in each.labels for each in machine_histories):
         warnings.append(f"no machine has the label {label!r}; see `kubectl get sm --show-labels`")
     warn_of_outages(outages)
     echo_remarks(warnings=warnings)
@@ -128,8 +133,10 @@ def _print(report: HistoryReport, output: str, *, by_month: bool, is_named: bool
         click.echo(page_of_history(report))
     elif by_month:
         click.echo("\n".join(views.month_table(report)))
+    elif is_named:
+        click.echo("\n".join(views.windows_table(report)))
     else:
-        click.echo("\n".join(views.windows_table(report) if is_named else views.fleet_table(report)))
+        click.echo("\n".join(views.fleet_table(report)))
 
 
 def _month_of(text: str, at: datetime) -> datetime:
@@ -140,13 +147,12 @@ def _month_of(text: str, at: datetime) -> datetime:
     """
     this = month_of(at)
     last = month_before(this)
-    kept = {"this": this, "last": last, f"{this:%Y-%m}": this, f"{last:%Y-%m}": last}
-    if text not in kept:
-        message = (
-            f"{text!r}: a record has only two months; write {', '.join(kept)}, and put names before --month"
-        )
+    recorded_months = {"this": this, "last": last, f"{this:%Y-%m}": this, f"{last:%Y-%m}": last}
+    if text not in recorded_months:
+        choices = ", ".join(recorded_months)
+        message = f"{text!r}: a record has only two months; write {choices}, and put names before --month"
         raise click.BadParameter(message, param_hint="'--month'")
-    return kept[text]
+    return recorded_months[text]
 
 
 def _from_files(
@@ -183,7 +189,8 @@ async def _from_cluster(
 
     async with await cluster.connect() as gateway:
         with progress("reading the cluster"):
-            fleet = await (read_fleet if needs_zone else read_machines)(gateway, selection, allowed)
+            read = read_fleet if needs_zone else read_machines
+            fleet = await read(gateway, selection, allowed)
             outages = await read_outages(gateway, [each.view for each in fleet.machines], *lease)
             await follow_clock(gateway)
             return fleet, outages

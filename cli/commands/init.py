@@ -1,7 +1,7 @@
 """`5spot init`: the manifests of a fleet, from a spreadsheet or from the Nodes of a cluster."""
 
 from collections.abc import Mapping
-from typing import BinaryIO
+from typing import Any, BinaryIO
 
 import attrs
 import click
@@ -235,38 +235,43 @@ def command(
             "--like takes the schedule and the version from its file; remove --timezone and --k0s-version"
         )
     if like is not None:
-        for_nodes = None if sheet is not None and cluster_name is None else sheet is None
+        allows_both_ways = sheet is not None and cluster_name is None
+        for_nodes = None if allows_both_ways else sheet is None
         pattern, notes = file_pattern(like, allowed, for_nodes=for_nodes)
     else:
         pattern, notes = built_in_pattern(cluster_name, timezone, k0s_version)
     options.require_one_way(pattern)
     if cluster_name is not None:
-        before = pattern.machine["spec"]
+        old_spec = pattern.machine["spec"]
         pattern = for_cluster(pattern, cluster_name)
-        lost = before.keys() - pattern.machine["spec"].keys()
-        notes += [warning(f"not copied, because --cluster names another cluster: spec.{key}") for key in lost]
+        dropped_fields = old_spec.keys() - pattern.machine["spec"].keys()
+        notes += [
+            warning(f"not copied, because --cluster names another cluster: spec.{key}")
+            for key in dropped_fields
+        ]
     if schedule is not None:
         pattern = with_schedule_name(pattern, schedule)
     if namespace is not None:
         pattern = attrs.evolve(pattern, machine=with_value(pattern.machine, "metadata.namespace", namespace))
     if taint:
         pattern = attrs.evolve(pattern, machine=with_taint(pattern.machine))
-    of_options = {it.field: triggers[it.key] for it in TRIGGERS} | {
+    reclaim_options = {trigger.field: triggers[trigger.key] for trigger in TRIGGERS} | {
         AWAY_FOR.field: away_for,
         KEEP_AWAKE.field: keep_awake or wake_up,
         WAKE_UP.field: wake_up,
         # Beside busy pods, the owner would not get the load that counts.
         "ownerFirst": owner_first or bool(triggers[LOAD.key]),
     }
-    if fields := {name: value for name, value in {**rejoin, **of_options}.items() if value}:
-        pattern = attrs.evolve(pattern, machine=with_reclaim(pattern.machine, fields))
-    if sizes := {name: size for name, size in ((MEMORY, reserve_memory), (DISK, reserve_disk)) if size}:
+    if reclaim := _without_unset({**rejoin, **reclaim_options}):
+        pattern = attrs.evolve(pattern, machine=with_reclaim(pattern.machine, reclaim))
+    if sizes := _without_unset({MEMORY: reserve_memory, DISK: reserve_disk}):
         pattern = attrs.evolve(pattern, machine=with_reservation(pattern.machine, sizes))
     notes += taint_notes(pattern.machine)
-    if secret := pattern.is_plain and pattern.machine["spec"].get("kubeconfigSecretRef"):
+    secret = pattern.machine["spec"].get("kubeconfigSecretRef")
+    if pattern.is_plain and secret:
         notes.append(f"the Nodes must be those of the cluster in Secret {secret['name']}")
     stock = StockSchedule(has_name=schedule is not None, has_zone=timezone is not None)
-    chosen = InitOptions(
+    init_options = InitOptions(
         pattern=pattern,
         notes=notes,
         stock=stock if like is None else None,
@@ -277,6 +282,10 @@ def command(
         output=output,
     )
     if sheet is None:
-        print_machines(with_programs(chosen), cluster, nodes)
+        print_machines(with_programs(init_options), cluster, nodes)
     else:
-        print_rows(with_programs(chosen), cluster, sheet, mapped)
+        print_rows(with_programs(init_options), cluster, sheet, mapped)
+
+
+def _without_unset(values: Mapping[str, Any]) -> dict[str, Any]:
+    return {name: value for name, value in values.items() if value}

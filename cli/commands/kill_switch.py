@@ -66,13 +66,15 @@ def command(
     It also warns of an outage, and exits with 1 if the controller cannot close a plain Node.
     """  # noqa: D301 - click keeps the lines after a backspace
     require_one_way(selection, everything=everything)
-    many = len(selection.names) != 1
-    unconfirmed = many and not (yes or clear or dry_run)
+    is_bulk = len(selection.names) != 1
+    unconfirmed = is_bulk and not (yes or clear or dry_run)
     dry_run |= unconfirmed
     change = kill_switch_change(on=not clear)
     still_open: list[str] = []
 
-    async def switch(gateway: "Gateway", machine: MachineView, stored: Mapping[str, Any]) -> MachineResult:
+    async def set_switch(
+        gateway: "Gateway", machine: MachineView, stored: Mapping[str, Any]
+    ) -> MachineResult:
         """Turn one machine's kill switch on, or off with `--clear`, and return the result to print.
 
         `stored` is the machine's object; it shows whether a tool such as Flux will undo the change. If the
@@ -83,21 +85,21 @@ def command(
         if not dry_run:
             await patch_machine(gateway, machine, stored, change)
         key = machine.metadata.key
-        state = _off(machine) if clear else _on(machine)
+        state = _state_when_off(machine) if clear else _state_when_on(machine)
         if not clear and _why_node_stays_open(machine):
             still_open.append(key)
-        changes = machine.intent.kill_switch != change.value or needs_ownership(stored, change)
-        meanwhile = "" if clear else lasting_way_out(stored, "NAME" if many else key)
+        is_changed = machine.intent.kill_switch != change.value or needs_ownership(stored, change)
+        alternative = "" if clear else lasting_way_out(stored, "NAME" if is_bulk else key)
         return MachineResult(
             key,
-            "changed" if changes else "unchanged",
+            "changed" if is_changed else "unchanged",
             f"{'would have' if dry_run else 'has'} its kill switch {state}",
-            warning=undo_warning(stored, change, meanwhile),
+            warning=undo_warning(stored, change, alternative),
         )
 
     lease = (lease_namespace, lease_name)
     outcomes = asyncio.run(
-        change_chosen(cluster, selection, "setting kill switches", switch, lease, by_patch=not dry_run)
+        change_chosen(cluster, selection, "setting kill switches", set_switch, lease, by_patch=not dry_run)
     )
     report(outcomes, selection, output, dry_run=dry_run)
     if unconfirmed:
@@ -113,7 +115,7 @@ def _why_node_stays_open(machine: MachineView) -> str:
     return why_pods_stay(machine) if machine.intent.node_name else ""
 
 
-def _on(machine: MachineView) -> str:
+def _state_when_on(machine: MachineView) -> str:
     """Return the end of the message after the kill switch was turned on: what happens to the machine."""
     if why := _why_node_stays_open(machine):
         return f"on, but the controller cannot close its Node: {why}"
@@ -121,7 +123,7 @@ def _on(machine: MachineView) -> str:
     return f"on: the controller has to end its pods at once, and keep it {out} until --clear"
 
 
-def _off(machine: MachineView) -> str:
+def _state_when_off(machine: MachineView) -> str:
     """Return the end of the message after the kill switch was turned off: which rule decides now."""
     if killed_by(machine):
         return "off, but that of another machine with the same host is on"

@@ -74,9 +74,9 @@ def command(
             for line in as_lines(findings, piped=not sys.stdout.isatty()):
                 click.echo(line)
     counts = Counter(finding.level for finding in findings)
-    told = ", ".join(counted(counts[level], level.value) for level in Level)
-    sound = f"{counted(len(fleet.machines), 'machine')} and {counted(len(fleet.providers), 'provider')}"
-    click.echo(f"{told}; a cluster accepts {sound}", err=True)
+    finding_counts = ", ".join(counted(counts[level], level.value) for level in Level)
+    accepted = f"{counted(len(fleet.machines), 'machine')} and {counted(len(fleet.providers), 'provider')}"
+    click.echo(f"{finding_counts}; a cluster accepts {accepted}", err=True)
     if counts[Level.ERROR] or (strict and counts[Level.WARNING]):
         click.get_current_context().exit(1)
 

@@ -39,7 +39,10 @@ def command(paths: tuple[str, ...], output: str) -> None:
     converted = [without_credentials(document.body) for document in migrated]
     echo_manifests((body for body, _ in converted), output)
     notes = [note for _, note in converted if note]
-    if files := [file for file in {it.origin.file for it in documents} if has_comments(texts[file])]:
-        notes.append(f"Note: the comments of {listed(files, 10)} are left out; copy those that you need")
+    files = {document.origin.file for document in documents}
+    if with_comments := [file for file in files if has_comments(texts[file])]:
+        notes.append(
+            f"Note: the comments of {listed(with_comments, 10)} are left out; copy those that you need"
+        )
     losses = filter(None, (loss_warning(document.body) for document in documents))
     echo_remarks(map(one_line, notes), warnings=map(one_line, losses))

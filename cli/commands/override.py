@@ -66,14 +66,14 @@ def _state_argument(command: Callable[..., None]) -> Callable[..., None]:
 
     @click.argument("state", required=False, type=_LastWord(_STATES), metavar="[on|off]")
     @functools.wraps(command)
-    def sorted_out(machines: tuple[str, ...], state: str | None, **others: Any) -> None:
+    def with_state(machines: tuple[str, ...], state: str | None, **others: Any) -> None:
         """Call the command. If the last argument is neither `on` nor `off`, pass it as one more machine."""
         if state is not None and state not in _STATES:
             machines = (*machines, MACHINE(state))
             state = None
         command(machines=machines, state=state, **others)
 
-    return sorted_out
+    return with_state
 
 
 @click.command("override")
@@ -134,7 +134,7 @@ def command(
         async with await cluster.connect(announce=True) as gateway:
             with progress("reading machines"):
                 fleet, stored = await chosen_machines(gateway, selection, by_patch=not dry_run)
-                end = await _end(gateway, fleet, until) if until is not None else None
+                end = await _override_end(gateway, fleet, until) if until is not None else None
             override = None if clear else Override(active=state == "on", until=end)
             replace = functools.partial(
                 replace_override, gateway, override=override, dry_run=dry_run, many=many
@@ -160,7 +160,7 @@ def command(
         exit_if_failed(outcomes)
 
 
-async def _end(gateway: "Gateway", fleet: Fleet, until: TypedTime) -> datetime:
+async def _override_end(gateway: "Gateway", fleet: Fleet, until: TypedTime) -> datetime:
     """Return the instant that `--until` means. Fail with a usage error if it is not in the future.
 
     A time without a zone is in the zone of the machines' schedules, so these are read for it.
@@ -203,60 +203,68 @@ async def replace_override(
     from fivespot.cli.deprecated import override as deprecated  # noqa: PLC0415
 
     old = current_override(machine, present())
-    note = ""
     if old is not None and many and shortens_off(old, override):
         override = old
         note = f"keeps its longer override '{old}'; to shorten it, name only this machine"
-    elif old is not None and old != override:
-        verb = "remove" if override is None else "replace"
-        has, does = ("has", f"would {verb}") if dry_run else ("had", f"{verb}s")
-        note = f"{has} the override '{old}'; this command {does} it"
+    else:
+        note = _replacement_note(old, override, dry_run=dry_run)
     undo = await deprecated.find_undo(gateway, machine)
     if undo.problem:
         if override is None:
             raise FivespotError(f"nothing was changed: {undo.problem}")
         echo_remarks(warnings=[undo.problem])
-    patch, changes = override_patch(machine, override, undo.schedule)
+    patch, is_changed = override_patch(machine, override, undo.schedule)
     key = machine.metadata.key
     change = override_change(override)
     stored = stored or {}
-    changes |= needs_ownership(stored, change)
+    is_changed |= needs_ownership(stored, change)
     if dry_run:
         for kind, meta in undo.deletions:
             click.echo(f"would delete {kind.name}/{meta.name}", err=True)
     else:
         await patch_machine(gateway, machine, stored, change, patch)
         await deprecated.delete_schedules(gateway, undo)
-    told = functools.partial(
-        _told, machine, override, undo.schedule or machine.intent.schedule, dry_run=dry_run
+    result_text = functools.partial(
+        _result_text, machine, override, undo.schedule or machine.intent.schedule, dry_run=dry_run
     )
-    meanwhile = lasting_way_out(stored, "NAME" if many else key) if override and not override.active else ""
-    warning = undo_warning(stored, change, meanwhile)
+    alternative = ""
+    if override and not override.active:
+        alternative = lasting_way_out(stored, "NAME" if many else key)
+    warning = undo_warning(stored, change, alternative)
     return MachineResult(
         key,
-        "changed" if changes else "unchanged",
-        told(is_blocked=False),
-        {"patch": patch},
-        note,
-        warning,
-        told_if_blocked=told(is_blocked=True),
+        "changed" if is_changed else "unchanged",
+        result_text(is_blocked=False),
+        details={"patch": patch},
+        note=note,
+        warning=warning,
+        text_if_blocked=result_text(is_blocked=True),
     )
 
 
-def _told(
+def _replacement_note(old: Override | None, new: Override | None, *, dry_run: bool) -> str:
+    if old is None or old == new:
+        return ""
+    verb = "remove" if new is None else "replace"
+    if dry_run:
+        return f"has the override '{old}'; this command would {verb} it"
+    return f"had the override '{old}'; this command {verb}s it"
+
+
+def _result_text(
     machine: MachineView,
     override: Override | None,
-    own: ScheduleReference | None,
+    schedule: ScheduleReference | None,
     *,
     dry_run: bool,
     is_blocked: bool,
 ) -> str:
     """Return the result message: which override applies now, until when, and whether a rule outranks it.
 
-    `own` is the schedule that decides without the override. `is_blocked` selects the text for an outage. In
-    an outage, no controller can act on the override, and that text says so.
+    `schedule` decides without the override. `is_blocked` selects the text for an outage, in which no
+    controller can act on the override.
     """
-    decides = f"{own.label if own is not None else 'its provider'} decides{stronger_rule(machine)}"
+    decides = f"{schedule.label if schedule is not None else 'its provider'} decides{stronger_rule(machine)}"
     if override is None:
         return f"{'would have' if dry_run else 'has'} no override: {decides}"
     if is_blocked:
@@ -264,5 +272,5 @@ def _told(
     end = format_instant(override.until) if override.until else "the override is removed (--clear)"
     place = ("in the cluster", "open") if override.active else ("out of the cluster", "closed")
     kept = f"{'would be' if dry_run else 'is'} kept {worded(machine, *place)}"
-    waits = owner_first(machine) if override.active else ""
-    return f"{kept} until {end}; then {decides}{waits}"
+    owner_caveat = owner_first(machine) if override.active else ""
+    return f"{kept} until {end}; then {decides}{owner_caveat}"

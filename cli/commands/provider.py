@@ -123,7 +123,7 @@ def run(
         raise click.UsageError("--prometheus-tenant needs --prometheus-url")
     from fivespot.adapters.prometheus.client import Prometheus  # noqa: PLC0415 - only when it runs
 
-    async def drive(running: "Process") -> None:
+    async def run_with_prometheus(running: "Process") -> None:
         """Run the providers until the process stops, with a Prometheus client if a URL is given."""
         client = (
             Prometheus(
@@ -136,9 +136,9 @@ def run(
             else nullcontext()
         )
         async with client as prometheus:
-            await _publish(running, election, names, prometheus.run if prometheus else None)
+            await _run_providers(running, election, names, prometheus.run if prometheus else None)
 
-    serve(drive, process, restart=restarts(on_lost_lease))
+    serve(run_with_prometheus, process, restart=restarts(on_lost_lease))
 
 
 async def run_beside(controller: "Process", election: "Election") -> None:
@@ -149,10 +149,10 @@ async def run_beside(controller: "Process", election: "Election") -> None:
     """
     async with controller.gateway.second_client() as gateway:
         running = attrs.evolve(controller, gateway=gateway, is_main=False)
-        await _publish(running, attrs.evolve(election, name=None), (), None)
+        await _run_providers(running, attrs.evolve(election, name=None), (), None)
 
 
-async def _publish(
+async def _run_providers(
     running: "Process",
     election: "Election",
     names: Sequence[str],
@@ -174,13 +174,13 @@ async def _publish(
         ProviderController(
             running.gateway,
             SystemClock(),
-            of,
+            kind,
             clock_trusted_from=BUILT,
             run_query=run_query,
             metrics=running.metrics,
         )
-        for of in chosen
+        for kind in chosen
     ]
-    all_of_them = len(chosen) == len(PROVIDER_KINDS)
-    lease = PROVIDER_LEASE if all_of_them else "-".join([PROVIDER_LEASE, *(of.name for of in chosen)])
+    runs_all = len(chosen) == len(PROVIDER_KINDS)
+    lease = PROVIDER_LEASE if runs_all else "-".join([PROVIDER_LEASE, *(kind.name for kind in chosen)])
     await lead(running, controllers, election=election, default_name=lease, component="provider")

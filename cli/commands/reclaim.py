@@ -109,32 +109,32 @@ def request(
     and --as-group apply to both clusters.
     """  # noqa: D301 - click keeps the lines after a backspace
     require_one_way(selection, everything=everything)
-    joined = attrs.evolve(cluster, context=child_context or cluster.context)
+    child_cluster = attrs.evolve(cluster, context=child_context or cluster.context)
     if child_kubeconfig is not None:
-        joined = attrs.evolve(cluster, kubeconfig=child_kubeconfig, context=child_context)
+        child_cluster = attrs.evolve(cluster, kubeconfig=child_kubeconfig, context=child_context)
     many = len(selection.names) != 1
     unconfirmed = many and not yes and not dry_run
 
     async def run() -> Outcomes:
         """Connect, write a reclaim request on the Node of each selected machine, and return the results.
 
-        The machines are in the management cluster. `joined` is the cluster that their Nodes have joined; it
-        gets its own client if the options name another one.
+        The machines are in the management cluster. `child_cluster` has their Nodes; it gets its own client
+        if the options name another one.
         """
         async with contextlib.AsyncExitStack() as stack:
             child = management = await stack.enter_async_context(await cluster.connect(announce=True))
-            if joined != cluster:
-                child = await stack.enter_async_context(await joined.connect())
+            if child_cluster != cluster:
+                child = await stack.enter_async_context(await child_cluster.connect())
                 click.echo(f"For the Nodes, using {child.label}", err=True)
 
-            async def ask(machine: MachineView) -> MachineResult:
+            async def request_one(machine: MachineView) -> MachineResult:
                 """Write one machine's reclaim request, with the client of the cluster that has its Node."""
                 gateway = management if machine.intent.in_own_cluster else child
                 return await _request(gateway, machine, reason, many=many, dry_run=dry_run or unconfirmed)
 
             with progress("requesting machines back"):
                 fleet, _ = await chosen_machines(management, selection)
-                return await change_each(management, fleet, ask, (lease_namespace, lease_name))
+                return await change_each(management, fleet, request_one, (lease_namespace, lease_name))
 
     outcomes = asyncio.run(run())
     report(outcomes, selection, output, dry_run=dry_run or unconfirmed)
@@ -157,44 +157,54 @@ async def _request(
 
     key = machine.metadata.key
     if many and not needs_request(machine):
-        out = worded(
-            machine, "is out of its cluster already, or is leaving it", "is not lent, or is reclaimed"
-        )
-        note = "will be lent again by itself; to keep it out, use `5spot override` with off"
-        return MachineResult(
-            key,
-            "unchanged",
-            out,
-            note=note if returns_by_itself(machine) else "",
-            told_if_blocked=f"{out}, according to a status that may be out of date",
-        )
-    name, uid = node_for_request(machine)
+        return _nothing_to_request(machine)
+    node_name, uid = node_for_request(machine)
     if not dry_run:
         patch = node_patch(uid, request_by_hand(machine, reason, present()))
         try:
-            await child.merge_patch(NODES, None, name, patch, field_manager=RECLAIM_FIELD_MANAGER)
+            await child.merge_patch(NODES, None, node_name, patch, field_manager=RECLAIM_FIELD_MANAGER)
         except (NotFound, Invalid) as error:
             remedy = (
                 f"it was deleted, or has registered anew; see `5spot explain {key}`"
                 if machine.intent.in_own_cluster
                 else "name the cluster that the machine has joined with --child-context or --child-kubeconfig"
             )
-            raise FivespotError(f"this cluster does not have the Node {name} of {key}; {remedy}") from error
+            raise FivespotError(
+                f"this cluster does not have the Node {node_name} of {key}; {remedy}"
+            ) from error
     if why := why_pods_stay(machine):
         raise FivespotError(
-            f"the request for {key} {'would wait' if dry_run else 'waits'} on the Node {name}, "
+            f"the request for {key} {'would wait' if dry_run else 'waits'} on the Node {node_name}, "
             f"which the controller cannot reach: {why}; {BY_HAND}"
         )
-    leave = worded(machine, "leave its cluster", "close its Node")
+    effect = worded(machine, "leave its cluster", "close its Node")
     if has_pods_while_closed(machine):
-        leave = "end the pods on its closed Node that are not terminating yet, without a hold"
-    told = f"{'would' if dry_run else 'will'} {leave}: {reason}"
-    old = current_override(machine, present())
-    note = f"has the override '{old}'; a reclaim has precedence over it" if old and old.active else ""
-    waits = (
+        effect = "end the pods on its closed Node that are not terminating yet, without a hold"
+    text = f"{'would' if dry_run else 'will'} {effect}: {reason}"
+    override = current_override(machine, present())
+    note = (
+        f"has the override '{override}'; a reclaim has precedence over it"
+        if override and override.active
+        else ""
+    )
+    blocked_text = (
         f"{'would have' if dry_run else 'has'} a request on its Node that no controller answers now: {reason}"
     )
-    return MachineResult(key, "changed", told, {"node": name}, note, told_if_blocked=waits)
+    return MachineResult(
+        key, "changed", text, details={"node": node_name}, note=note, text_if_blocked=blocked_text
+    )
+
+
+def _nothing_to_request(machine: MachineView) -> MachineResult:
+    state = worded(machine, "is out of its cluster already, or is leaving it", "is not lent, or is reclaimed")
+    note = "will be lent again by itself; to keep it out, use `5spot override` with off"
+    return MachineResult(
+        machine.metadata.key,
+        "unchanged",
+        state,
+        note=note if returns_by_itself(machine) else "",
+        text_if_blocked=f"{state}, according to a status that may be out of date",
+    )
 
 
 @command.command("release", short_help="Let reclaimed machines join their cluster again.")
@@ -236,33 +246,33 @@ async def _release(
     from fivespot.adapters.kube.client.fleet import patch_machine  # noqa: PLC0415 - not for --help
 
     key = machine.metadata.key
-    out = reclaimed(machine)
-    if out is None:
-        kept = stored_need(machine, present()).keeping
-        waits = owner_first(machine) if returns_by_itself(machine) or kept else ""
-        return MachineResult(key, "unchanged", f"has no reclaim: nothing to release{waits}")
-    change = annotation_change(RECLAIM_RELEASE, out.release, RECLAIM_FIELD_MANAGER)
+    reclaim = reclaimed(machine)
+    if reclaim is None:
+        owner_keeps = stored_need(machine, present()).keeping
+        owner_caveat = owner_first(machine) if returns_by_itself(machine) or owner_keeps else ""
+        return MachineResult(key, "unchanged", f"has no reclaim: nothing to release{owner_caveat}")
+    change = annotation_change(RECLAIM_RELEASE, reclaim.release, RECLAIM_FIELD_MANAGER)
     warning = undo_warning(stored, change)
     if dry_run:
-        waits = owner_first(machine) if out.kept_until else ""
-        told = f"would be released from its reclaim: {out.reason}{waits}"
-        blocked = "would have its release, but that has no effect now"
-        return MachineResult(key, "changed", told, warning=warning, told_if_blocked=blocked)
+        owner_caveat = owner_first(machine) if reclaim.kept_until else ""
+        text = f"would be released from its reclaim: {reclaim.reason}{owner_caveat}"
+        blocked_text = "would have its release, but that has no effect now"
+        return MachineResult(key, "changed", text, warning=warning, text_if_blocked=blocked_text)
     machine = await patch_machine(gateway, machine, stored, change)
-    if out.leaving:
+    if reclaim.leaving:
         leaving = worded(machine, "leaving its cluster", "closing its Node")
-        told = f"is still {leaving}; the release takes effect after that"
+        text = f"is still {leaving}; the release takes effect after that"
     else:
         joins = worded(machine, "it joins its cluster", "its Node opens")
-        told = f"is released: {joins} when its schedule is active{stronger_rule(machine)}"
-    told += owner_first(machine)
+        text = f"is released: {joins} when its schedule is active{stronger_rule(machine)}"
+    text += owner_first(machine)
     return MachineResult(
         key,
         "changed",
-        told,
-        note=f"was reclaimed: {out.reason}",
+        text,
+        note=f"was reclaimed: {reclaim.reason}",
         warning=warning,
-        told_if_blocked="has its release, but that has no effect now",
+        text_if_blocked="has its release, but that has no effect now",
     )
 
 

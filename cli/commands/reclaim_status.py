@@ -66,31 +66,40 @@ def command(
     for problem in fleet.problems:
         echo_remarks(warnings=[str(problem)])
     machines = [each.view for each in fleet.machines]
-    found = [(out, _state(machine, out)) for machine in machines if (out := reclaimed(machine)) is not None]
+    with_states = []
+    for machine in machines:
+        reclaim = reclaimed(machine)
+        if reclaim is not None:
+            with_states.append((reclaim, _state(machine, reclaim)))
     if output == "json":
-        echo_json({"machines": [_as_json(*each) for each in found], **_outages_as_json(machines, outages)})
+        echo_json(
+            {
+                "machines": [_as_json(reclaim, state) for reclaim, state in with_states],
+                **_outages_as_json(machines, outages),
+            }
+        )
     else:
-        _print_table(found, outages)
+        _print_table(with_states, outages)
         for machine in machines:
             _print_running_pods(machine)
     # It has changed nothing, but shares the warnings of the commands that do.
-    stuck = [
+    node_warnings = [
         MachineResult(machine.metadata.key, "unchanged", "", warning=outage.warning)
         for machine in machines
         if (outage := node_outage(machine))
     ]
-    echo_notes(Outcomes(stuck, outages))
+    echo_notes(Outcomes(node_warnings, outages))
     echo_remarks(warnings=(one_line(each.finding.message) for each in outages.waiting))
 
 
-def _state(machine: MachineView, out: ReclaimedMachine) -> str:
+def _state(machine: MachineView, reclaim: ReclaimedMachine) -> str:
     """Return the column STATE of a reclaimed machine: `leaving` until its removal ends, and then `out`.
 
     It is `unknown` if the controller cannot act on the machine's plain Node: the status may be stale then.
     """
     if machine.intent.node_name and node_outage(machine):
         return "unknown"
-    return "leaving" if out.leaving else "out"
+    return "leaving" if reclaim.leaving else "out"
 
 
 def _outages_as_json(machines: list[MachineView], outages: Outages) -> dict[str, object]:
@@ -98,11 +107,11 @@ def _outages_as_json(machines: list[MachineView], outages: Outages) -> dict[str,
 
     They have the warnings, the outages that affect each machine, and the owners whose requests wait.
     """
-    found = {
+    fields = {
         "outages": {each.metadata.key: causes for each in machines if (causes := outages.causes(each))},
         "waiting": [*map(_waiting_as_json, outages.waiting)],
     }
-    return outages_as_json(outages) | {key: values for key, values in found.items() if values}
+    return outages_as_json(outages) | {key: values for key, values in fields.items() if values}
 
 
 def _waiting_as_json(owner: WaitingOwner) -> dict[str, object]:
@@ -115,50 +124,50 @@ def _waiting_as_json(owner: WaitingOwner) -> dict[str, object]:
     }
 
 
-def _as_json(out: ReclaimedMachine, state: str) -> dict[str, object]:
-    """Return the entry of `reclaim status -o json` for the reclaimed machine `out`.
+def _as_json(reclaim: ReclaimedMachine, state: str) -> dict[str, object]:
+    """Return the entry of `reclaim status -o json` for the reclaimed machine `reclaim`.
 
     `state` is `leaving`, `out` or `unknown`.
     """
     return {
-        "machine": f"{out.namespace}/{out.name}",
+        "machine": f"{reclaim.namespace}/{reclaim.name}",
         "state": state,
-        "reason": out.reason,
-        "since": format_instant(out.since),
-        "until": instant_or_null(out.until),
-        "nextWindow": out.next_window,
-        "runningPods": out.running_pods,
-        **({"ends": out.ends} if out.ends else {}),
-        **({"keptUntil": format_instant(out.kept_until)} if out.kept_until else {}),
+        "reason": reclaim.reason,
+        "since": format_instant(reclaim.since),
+        "until": instant_or_null(reclaim.until),
+        "nextWindow": reclaim.next_window,
+        "runningPods": reclaim.running_pods,
+        **({"ends": reclaim.ends} if reclaim.ends else {}),
+        **({"keptUntil": format_instant(reclaim.kept_until)} if reclaim.kept_until else {}),
     }
 
 
-def _until(out: ReclaimedMachine) -> str:
+def _until(reclaim: ReclaimedMachine) -> str:
     """Return the text of the column UNTIL: the events and times that end the reclaim."""
     ends = (
-        out.owner_event,
-        format_instant(out.until) if out.until else "",
-        "next window" if out.next_window else "",
+        reclaim.owner_event,
+        format_instant(reclaim.until) if reclaim.until else "",
+        "next window" if reclaim.next_window else "",
     )
-    kept = f"; the owner keeps it until {format_instant(out.kept_until)}" if out.kept_until else ""
+    kept = f"; the owner keeps it until {format_instant(reclaim.kept_until)}" if reclaim.kept_until else ""
     return (", or ".join(filter(None, ends)) or "you release it") + kept
 
 
-def _print_table(found: list[tuple[ReclaimedMachine, str]], outages: Outages) -> None:
-    """Print a row for each reclaimed machine and its state in `found`, or say that there is none.
+def _print_table(with_states: list[tuple[ReclaimedMachine, str]], outages: Outages) -> None:
+    """Print a row for each reclaimed machine and its state in `with_states`, or say that there is none.
 
     In an outage, a new request does not reach the machine's status, so an empty list gets a caveat.
     """
     rows = [
         (
-            f"{out.namespace}/{out.name}",
+            f"{reclaim.namespace}/{reclaim.name}",
             state,
-            out.reason,
-            format_instant(out.since.replace(microsecond=0)),
-            _until(out),
-            release_command(out.namespace, out.name),
+            reclaim.reason,
+            format_instant(reclaim.since.replace(microsecond=0)),
+            _until(reclaim),
+            release_command(reclaim.namespace, reclaim.name),
         )
-        for out, state in found
+        for reclaim, state in with_states
     ]
     head = ("MACHINE", "STATE", "REASON", "SINCE", "UNTIL", "RELEASE WITH")
     if rows:
@@ -174,12 +183,12 @@ def _print_running_pods(machine: MachineView) -> None:
 
     The table alone would suggest that the owner has the whole host back.
     """
-    if (out := reclaimed(machine)) is None:
+    if (reclaim := reclaimed(machine)) is None:
         return
     # A hold begins before the kubelet of a plain Node has confirmed the end of its pods.
-    if found := condition(machine.status.conditions, reasons.NODE_UNDISTURBED):
-        click.echo(f"{machine.metadata.key}: {one_line(found.message)}", err=True)
-    if pods := out.running_pods:
-        staying = f"these pods may still run on the closed Node: {listed(pods, 10)}"
-        running = worded(machine, messages.running_until_reset(pods), staying)
-        click.echo(f"{machine.metadata.key}: {one_line(running)}", err=True)
+    if undisturbed := condition(machine.status.conditions, reasons.NODE_UNDISTURBED):
+        click.echo(f"{machine.metadata.key}: {one_line(undisturbed.message)}", err=True)
+    if pods := reclaim.running_pods:
+        on_plain_node = f"these pods may still run on the closed Node: {listed(pods, 10)}"
+        text = worded(machine, messages.running_until_reset(pods), on_plain_node)
+        click.echo(f"{machine.metadata.key}: {one_line(text)}", err=True)

@@ -80,11 +80,11 @@ def command(
     from fivespot.core.tools.simulation.script.reading import read_script  # noqa: PLC0415
 
     fold_lines(sys.stdout)
-    found, problems = load_documents(paths or demo.examples())
+    loaded, problems = load_documents(paths or demo.examples())
     # Applying a manifest does not set the status, so the machines begin without one.
     documents = [
-        attrs.evolve(one, body={key: value for key, value in one.body.items() if key != "status"})
-        for one in found
+        attrs.evolve(document, body={key: value for key, value in document.body.items() if key != "status"})
+        for document in loaded
     ]
     fleet = Fleet.from_documents(documents, problems, allowed)
     require_sound(fleet, paths, "applied")
@@ -104,5 +104,5 @@ def command(
         kubeconfig=kubeconfig,
         script=read_script(script, fleet, begin),
     )
-    manifests = Manifests(fleet=fleet, documents=[one.body for one in documents], allowed=allowed)
+    manifests = Manifests(fleet=fleet, documents=[document.body for document in documents], allowed=allowed)
     click.get_current_context().exit(run(options, manifests))

@@ -27,6 +27,7 @@ from fivespot.core.tools.history import past_warnings
 from fivespot.core.tools.selection import Selection, UnknownMachine
 from fivespot.core.tools.simulation.delays import Delays
 from fivespot.core.tools.simulation.holidays import holiday_warnings
+from fivespot.core.tools.simulation.results import Run
 from fivespot.core.tools.simulation.run import simulate
 from fivespot.core.tools.simulation.script.events import ScriptEvent
 from fivespot.core.tools.simulation.script.reading import read_script
@@ -36,9 +37,9 @@ from fivespot.core.typed_time import TypedTime
 if TYPE_CHECKING:
     from fivespot.core.api.allowed import AllowedGroups
 
-_DEFAULT = Delays()
-_PICTURES = ("calendar", "html")
-_OF_A_RUN = {
+_DEFAULT_DELAYS = Delays()
+_GRAPHIC_FORMATS = ("calendar", "html")
+_NOT_WITH_AT = {
     "start": "--from",
     "end": "--to",
     "script": "--script",
@@ -66,7 +67,9 @@ _OF_A_RUN = {
     "[default: none]",
 )
 @click.option("--display-tz", type=ZONE, help="Time zone of the local times.  [default: each provider's]")
-@output_option("table", *_PICTURES, "json", "yaml", "csv", default_help="calendar on a terminal, else table")
+@output_option(
+    "table", *_GRAPHIC_FORMATS, "json", "yaml", "csv", default_help="calendar on a terminal, else table"
+)
 @click.option(
     "--only",
     "machines",
@@ -80,19 +83,19 @@ _OF_A_RUN = {
 @click.option(
     "--provision-delay",
     type=SPAN,
-    default=_DEFAULT.provision,
+    default=_DEFAULT_DELAYS.provision,
     help="Time from the creation of a machine until its Node exists.  [default: 60s]",
 )
 @click.option(
     "--join-delay",
     type=SPAN,
-    default=_DEFAULT.join,
+    default=_DEFAULT_DELAYS.join,
     help="Time from the creation of the Node until it is Ready.  [default: 15s]",
 )
 @click.option(
     "--remove-delay",
     type=SPAN,
-    default=_DEFAULT.remove,
+    default=_DEFAULT_DELAYS.remove,
     help="Time from the deletion of a machine until it is gone.  [default: 30s]",
 )
 @group_options
@@ -139,24 +142,20 @@ def command(
     if script == "-" and "-" in paths:
         raise click.UsageError("--script and PATH cannot both be standard input; put one into a file")
     # Refuse a wrong range before a large fleet is read, unless the range depends on the fleet.
-    known = None if start.needs_zone or end.needs_zone else time_range(start, end, Fleet(), display_tz)
+    range_needs_fleet = start.needs_zone or end.needs_zone
+    known_range = None if range_needs_fleet else time_range(start, end, Fleet(), display_tz)
     with advice_last():
         whole = load_fleet(paths, allowed, selection.scope())
         require_sound(whole, paths, "simulated")
         fleet = _selected(whole, selection)
         echo_remarks(warnings=paused_machines(fleet))
         if at is not None:
-            instant = instant_of(at, "--at", fleet, display_tz=display_tz)
-            echo_remarks(
-                warnings=(*unknown_answers(fleet, through=instant), *past_warnings(fleet, instant, present()))
-            )
-            echo_remarks(warnings=holiday_warnings(fleet, instant, instant))
-            with progress("simulating"):
-                print_verdicts(verdicts(fleet, instant), answers(fleet, instant), output, display_tz)
+            _print_instant(fleet, at, output, display_tz)
             return
-        begin, until = known or time_range(start, end, fleet, display_tz)
+        begin, until = known_range or time_range(start, end, fleet, display_tz)
         delays = Delays(provision=provision_delay, join=join_delay, remove=remove_delay)
-        with nullcontext(()) if script is None else open_script(script) as entries, progress("simulating"):
+        opened_script = nullcontext(()) if script is None else open_script(script)
+        with opened_script as entries, progress("simulating"):
             events, remarks = _selected_events(read_script(entries, whole, begin), fleet)
             run = simulate(fleet, start=begin, end=until, delays=delays, script=events)
         if output == "csv" and not run.machines:
@@ -168,6 +167,21 @@ def command(
         )
     if not is_given("output") and sys.stdout and sys.stdout.isatty():
         output = "calendar"
+    _print_in_format(run, output, display_tz)
+
+
+def _print_instant(fleet: Fleet, at: TypedTime, output: str, display_tz: str | None) -> None:
+    """Print the targets of the machines and the answers of the providers at the time of `--at`."""
+    instant = instant_of(at, "--at", fleet, display_tz=display_tz)
+    echo_remarks(
+        warnings=(*unknown_answers(fleet, through=instant), *past_warnings(fleet, instant, present()))
+    )
+    echo_remarks(warnings=holiday_warnings(fleet, instant, instant))
+    with progress("simulating"):
+        print_verdicts(verdicts(fleet, instant), answers(fleet, instant), output, display_tz)
+
+
+def _print_in_format(run: Run, output: str, display_tz: str | None) -> None:
     if output == "calendar":
         from fivespot.cli.views.calendar import print_calendar  # noqa: PLC0415 - the other formats need no rich
 
@@ -185,9 +199,9 @@ def command(
 
 def _refuse_beside_at(output: str) -> None:
     """Fail with a usage error if an option or the output format cannot be combined with `--at`."""
-    if output in (*_PICTURES, "csv"):
+    if output in (*_GRAPHIC_FORMATS, "csv"):
         raise click.UsageError(f"-o {output} and --at exclude each other; use --from")
-    for name, option in _OF_A_RUN.items():
+    for name, option in _NOT_WITH_AT.items():
         if is_given(name):
             raise click.UsageError(f"{option} and --at exclude each other; remove one of them")
 
@@ -212,7 +226,16 @@ def _selected_events(events: Sequence[ScriptEvent], fleet: Fleet) -> tuple[list[
 
     The script is read against all manifests, but `fleet` has only the objects that the user has selected.
     """
-    kept = {it.key for it in fleet.machines} | {it.key for it in fleet.providers}
-    others = {"/".join(it.target[1:]) for it in events if (it.machine or it.target) not in kept}
-    remark = f"script:  left out the events of {counted(len(others), 'unselected object')}: {listed(others)}"
-    return [it for it in events if (it.machine or it.target) in kept], [remark] if others else []
+    selected = {machine.key for machine in fleet.machines} | {provider.key for provider in fleet.providers}
+    kept = []
+    unselected = set()
+    for event in events:
+        if (event.machine or event.target) in selected:
+            kept.append(event)
+        else:
+            _kind, namespace, name = event.target
+            unselected.add(f"{namespace}/{name}")
+    if not unselected:
+        return kept, []
+    objects = counted(len(unselected), "unselected object")
+    return kept, [f"script:  left out the events of {objects}: {listed(unselected)}"]

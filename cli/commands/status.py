@@ -25,7 +25,7 @@ from fivespot.core.tools.selection import Selection
 from fivespot.core.tools.views.overview import Overview, of_cluster
 
 _REFRESH_SECONDS: Final = 2.0
-_REST: Final = 5
+_PAUSE_FACTOR: Final = 5
 """--watch waits at least this many times as long as a refresh took, to limit the load on the API server."""
 
 
@@ -80,12 +80,12 @@ def command(
 
             with progress("reading the cluster"):
                 first = await read()
-            screen = StatusScreen(output, display_tz, _scope(selection, gateway.namespace))
+            screen = StatusScreen(output, display_tz, _describe_scope(selection, gateway.namespace))
             if watch:
                 with screen.refreshing():
                     screen.show(first)
                     del first
-                    await _refresh(read, screen)
+                    await _refresh_forever(read, screen)
             else:
                 screen.show(first)
                 if not first.fleet.machines and not selection.all_namespaces:
@@ -94,7 +94,7 @@ def command(
     asyncio.run(run())
 
 
-def _scope(selection: Selection, default: str) -> str:
+def _describe_scope(selection: Selection, default: str) -> str:
     """Describe the selection for the heading of the output, such as `namespace floor-2 with team=rates`."""
     named = {key.rpartition("/")[0] for key in selection.full_names(default)}
     scopes = named or {selection.scope(default) or ""}
@@ -103,17 +103,17 @@ def _scope(selection: Selection, default: str) -> str:
     return f"{where} with {selection.selector}" if selection.selector else where
 
 
-async def _refresh(read: Callable[[], Awaitable[Overview]], screen: StatusScreen) -> None:
+async def _refresh_forever(read: Callable[[], Awaitable[Overview]], screen: StatusScreen) -> None:
     """Read and show the status again and again, for `--watch`. After an error, show it and retry.
 
     The wait between two reads grows with the duration of the last one, to limit the load on the API server.
     """
-    took = 0.0
+    refresh_seconds = 0.0
     while True:
-        await asyncio.sleep(max(_REFRESH_SECONDS, _REST * took))
-        begun = time.monotonic()
+        await asyncio.sleep(max(_REFRESH_SECONDS, _PAUSE_FACTOR * refresh_seconds))
+        started_at = time.monotonic()
         try:
             screen.show(await read())
-            took = time.monotonic() - begun
+            refresh_seconds = time.monotonic() - started_at
         except FivespotError as error:
             screen.show_failure(str(error))

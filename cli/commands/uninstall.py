@@ -36,15 +36,15 @@ if TYPE_CHECKING:
 _COLLECTOR_TIMEOUT = 60
 """Seconds in which Kubernetes' garbage collector has to release the machines. It takes less than one."""
 
-_LEFT = """\
+_DELETE_REST = """\
 To delete the rest of 5-Spot, with all schedules:
   kubectl delete -k deploy/    # after Helm, see docs/uninstalling.md"""
-_LEFT_OF_A_TRIAL = """\
+_DELETE_REST_OF_TRIAL = """\
 To delete the rest of a trial, with all schedules, stop the controller and run:
   5spot manifests --trial | kubectl delete -f -    # for other installations, see docs/uninstalling.md"""
 _NO_CRD = "This cluster has no CRD of ScheduledMachine, so there are no machines to delete."
-_KEEP = "Keep 5-Spot and its CRDs: deleting them removes all remaining machines from their clusters."
-_START = "if none runs, start one: 5spot controller run"
+_KEEP_CRDS = "Keep 5-Spot and its CRDs: deleting them removes all remaining machines from their clusters."
+_START_CONTROLLER = "if none runs, start one: 5spot controller run"
 
 
 @click.command("uninstall")
@@ -94,20 +94,33 @@ def command(
     machines, cleanups, summary = asyncio.run(
         _uninstall(cluster, selection.scope(), drain_timeout, open_nodes)
     )
-    rows = [(name_of(each), _phase(each), what_stays(each, open_nodes=open_nodes)) for each in machines]
+
     if output == "json":
-        entries = [
-            {"machine": name, "phase": phase, "stays": stays, "warning": reset_warning(machine)}
-            | ({"nodeReport": report} if (report := node_warning(machine)) else {})
-            for (name, phase, stays), machine in zip(rows, machines, strict=True)
-        ]
-        nodes = [{"node": each.node, "removed": each.removed, "error": each.spared} for each in cleanups]
-        echo_json({"dryRun": not yes, "machines": entries} | ({"nodes": nodes} if open_nodes else {}))
-    elif rows:
+        entries = [_machine_as_json(machine, open_nodes=open_nodes) for machine in machines]
+        document = {"dryRun": not yes, "machines": entries}
+        if open_nodes:
+            document["nodes"] = [
+                {"node": each.node, "removed": each.removed, "error": each.spared} for each in cleanups
+            ]
+        echo_json(document)
+    elif machines:
+        rows = [(name_of(each), _phase(each), what_stays(each, open_nodes=open_nodes)) for each in machines]
         click.echo("\n".join(columns([("MACHINE", "PHASE", "WHAT STAYS"), *rows])))
     click.echo(summary, err=output == "json")
     if failures := [f"Node {each.node} is not opened: {each.spared}" for each in cleanups if each.spared]:
         raise click.ClickException("\n".join([*failures, "Correct that, and run this command again"]))
+
+
+def _machine_as_json(machine: "Object", *, open_nodes: bool) -> dict[str, object]:
+    entry: dict[str, object] = {
+        "machine": name_of(machine),
+        "phase": _phase(machine),
+        "stays": what_stays(machine, open_nodes=open_nodes),
+        "warning": reset_warning(machine),
+    }
+    if report := node_warning(machine):
+        entry["nodeReport"] = report
+    return entry
 
 
 async def _uninstall(
@@ -125,24 +138,20 @@ async def _uninstall(
     from fivespot.adapters.kube.uninstall import clean_nodes, release  # noqa: PLC0415
 
     kind = SCHEDULED_MACHINE
-    yes = drain_timeout is not None
+    is_confirmed = drain_timeout is not None
     async with await cluster.connect(announce=True) as gateway:
         try:
             resource = await gateway.resolve(kind.group, kind.name, kind.version)
         except KindNotServed:
             if not open_nodes:
                 raise
-            cleanups = await clean_nodes(gateway, namespace, (), (), dry_run=not yes)
-            return [], cleanups, "\n".join([_NO_CRD, *cleanup_notes(cleanups, (), done=yes)])
+            cleanups = await clean_nodes(gateway, namespace, (), (), dry_run=not is_confirmed)
+            return [], cleanups, "\n".join([_NO_CRD, *cleanup_notes(cleanups, (), done=is_confirmed)])
         machines = list((await gateway.list(resource, namespace)).each())
         count = counted(len(machines), "ScheduledMachine")
         keys = set(map(name_of, machines))
         # Before the deletion: it removes the conditions, also if the command fails afterwards.
-        problems = {name_of(each): reset_warning(each) or node_warning(each) for each in machines}
-        echo_remarks(
-            [f"note: {note}" for note in left_on_nodes(machines)],
-            warnings=[f"{name}: {one_line(text)}" for name, text in problems.items() if text],
-        )
+        _echo_machine_remarks(machines)
         # Also with --yes: a user who may not read Nodes learns that before the deletion.
         cleanups = await clean_nodes(gateway, namespace, (), keys, dry_run=True) if open_nodes else []
         if drain_timeout is None:
@@ -155,18 +164,28 @@ async def _uninstall(
         with progress(f"deleting {count}"):
             for machine in machines:
                 await release(gateway, resource, machine, lambda text: echo_remarks(warnings=[text]))
-            others = [each for each in machines if not plain_node(each)]
-            await _wait_for_collector(gateway, resource, namespace, others)
-        plain = [*filter(plain_node, machines)]
-        await _wait_for_nodes(gateway, resource, namespace, plain, drain_timeout, open_nodes=open_nodes)
+            capi_machines = [each for each in machines if not plain_node(each)]
+            await _wait_for_collector(gateway, resource, namespace, capi_machines)
+        plain_machines = [*filter(plain_node, machines)]
+        await _wait_for_nodes(
+            gateway, resource, namespace, plain_machines, drain_timeout, open_nodes=open_nodes
+        )
         if open_nodes:
-            again = list((await gateway.list(resource, namespace)).each())
-            cleanups = await clean_nodes(gateway, namespace, again, keys, dry_run=False)
-            notes = cleanup_notes(cleanups, plain, done=True)
+            remaining = list((await gateway.list(resource, namespace)).each())
+            cleanups = await clean_nodes(gateway, namespace, remaining, keys, dry_run=False)
+            notes = cleanup_notes(cleanups, plain_machines, done=True)
         else:
-            notes = await _closed_nodes(gateway, plain)
-        rest = await _next_step(gateway, resource, _LEFT_OF_A_TRIAL if open_nodes else _LEFT)
-        return machines, cleanups, "\n".join([f"{count} deleted", *notes, rest])
+            notes = await _notes_on_closed_nodes(gateway, plain_machines)
+        next_step = await _next_step(gateway, resource, _DELETE_REST_OF_TRIAL if open_nodes else _DELETE_REST)
+        return machines, cleanups, "\n".join([f"{count} deleted", *notes, next_step])
+
+
+def _echo_machine_remarks(machines: "Sequence[Object]") -> None:
+    problems = {name_of(each): reset_warning(each) or node_warning(each) for each in machines}
+    echo_remarks(
+        [f"note: {note}" for note in left_on_nodes(machines)],
+        warnings=[f"{name}: {one_line(text)}" for name, text in problems.items() if text],
+    )
 
 
 async def _next_step(gateway: "Gateway", resource: "Resource", advice: str) -> str:
@@ -179,10 +198,10 @@ async def _next_step(gateway: "Gateway", resource: "Resource", advice: str) -> s
     try:
         left = [each["metadata"]["namespace"] for each in (await gateway.list(resource)).each()]
     except ApiError as error:
-        return f"{_KEEP}\nOther namespaces could not be checked for machines: {error.message}"
+        return f"{_KEEP_CRDS}\nOther namespaces could not be checked for machines: {error.message}"
     if left:
         count = counted(len(left), "ScheduledMachine is", "ScheduledMachines are")
-        return f"{_KEEP}\n{count} left in {listed(sorted(set(left)))}: kubectl get sm -A"
+        return f"{_KEEP_CRDS}\n{count} left in {listed(sorted(set(left)))}: kubectl get sm -A"
     return advice
 
 
@@ -204,7 +223,9 @@ async def _wait_for_nodes(
 
     if not machines:
         return
-    click.echo(f"Waiting for the controller to close {counted(len(machines), 'Node')}; {_START}", err=True)
+    click.echo(
+        f"Waiting for the controller to close {counted(len(machines), 'Node')}; {_START_CONTROLLER}", err=True
+    )
     click.echo(f"To see what a drain waits for: 5spot explain {name_of(machines[0])}", err=True)
     with progress("draining Nodes"):
         left = await wait_until_gone(gateway, resource, namespace, machines, drain_timeout.total_seconds())
@@ -214,13 +235,14 @@ async def _wait_for_nodes(
         raise click.ClickException(
             f"these Nodes may still be open: {listed(sorted(map(plain_node, left)), 20)}\n"
             "A machine also stays while its closed Node has pods.\n"
-            f"Only the controller closes them; {_START}. Otherwise see `5spot explain {name_of(left[0])}`.\n"
+            f"Only the controller closes them; {_START_CONTROLLER}. "
+            f"Otherwise see `5spot explain {name_of(left[0])}`.\n"
             "Do not delete the CRDs; run this command again."
             + ("" if open_nodes else f" To open the Nodes for good after that:\n  {by_hand}")
         )
 
 
-async def _closed_nodes(gateway: "Gateway", machines: "Sequence[Object]") -> list[str]:
+async def _notes_on_closed_nodes(gateway: "Gateway", machines: "Sequence[Object]") -> list[str]:
     """Return notes for the user on whether the Nodes of deleted machines with `spec.node` are closed.
 
     Only the Nodes of this cluster are read, and not those behind a machine's kubeconfig Secret.
@@ -230,8 +252,8 @@ async def _closed_nodes(gateway: "Gateway", machines: "Sequence[Object]") -> lis
 
     # The controller also lets a machine go whose Node it may not touch, so only the Node proves its state.
     try:
-        found = () if all(map(secret_of, machines)) else (await gateway.list(NODES)).each()
-        return closed_node_notes(machines, {node.name: node for node in map(read_node, found)})
+        bodies = () if all(map(secret_of, machines)) else (await gateway.list(NODES)).each()
+        return closed_node_notes(machines, {node.name: node for node in map(read_node, bodies)})
     except ApiError as error:
         return [f"The Nodes could not be checked: {error.message}", *closed_node_notes(machines, None)]
 

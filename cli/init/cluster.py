@@ -2,7 +2,7 @@
 
 import asyncio
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
 import attrs
@@ -23,6 +23,7 @@ from fivespot.core.tools.inventory.node_notes import system_notes
 
 if TYPE_CHECKING:
     from fivespot.adapters.kube.client.gateway import Gateway
+    from fivespot.adapters.kube.client.resources import Object
 
 UNCHECKED: Final = (
     "nothing was printed, because it might replace a schedule or a machine; "
@@ -58,10 +59,26 @@ class ClusterReading:
     @property
     def with_machine(self) -> set[str]:
         """The hosts that have a machine in a namespace of the sheet."""
-        return {host_of(it) for existing in self.existing.values() for it in existing.here}
+        return {host_of(machine) for existing in self.existing.values() for machine in existing.here}
 
 
-def unread_note(what: str, why: str) -> str:
+@attrs.frozen(kw_only=True)
+class NodeList:
+    """The objects of a cluster's Nodes, and their labels, both by the name of the Node."""
+
+    bodies: Mapping[str, "Object"]
+    labels: Mapping[str, Mapping[str, str]]
+
+    def view(self, name: str) -> NodeView:
+        """Return the view of the Node of this name."""
+        return read_node(self.bodies[name])
+
+    def system_notes(self, names: Iterable[str]) -> list[str]:
+        """Return warnings about those of the named Nodes that run Windows or WSL."""
+        return system_notes(self.bodies[name] for name in names)
+
+
+def _unread_note(what: str, why: str) -> str:
     """Return the warning that `what`, the cluster or a namespace, could not be read, with the error `why`.
 
     `5spot init` then cannot check which stored objects an apply of its output would replace.
@@ -81,50 +98,61 @@ def read_cluster(
     from fivespot.adapters.kube.client.errors import NoKubeconfig  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.existing import require_response  # noqa: PLC0415
 
-    source = click.get_current_context().get_parameter_source
-    is_named = ParameterSource.COMMANDLINE in map(source, ("kubeconfig", "context", "acting_as", "as_group"))
+    is_named = _is_cluster_named()
     is_required = (is_named or options.pattern.is_plain) and not options.overwrite
-    limit = None if is_required else _RESPONSE_TIMEOUT
-    read = ClusterReading()
+    timeout_seconds = None if is_required else _RESPONSE_TIMEOUT
+    reading = ClusterReading()
 
     async def connect_and_read() -> None:
-        """Fill `read` with the stored machines and schedules, and for plain Nodes with the Nodes and pods.
+        """Fill `reading` with the stored machines and schedules, and for plain Nodes with the Nodes and pods.
 
-        If the command also works without a cluster, `limit` has the seconds to wait for its first response.
+        Only if the command also works without a cluster does the first response have a timeout.
         """
         # At a terminal, a person may be logging in through an exec plugin.
-        async with await asyncio.wait_for(cluster.connect(), None if os.isatty(0) else limit) as gateway:
-            read.namespace = gateway.namespace
+        connect_timeout = None if os.isatty(0) else timeout_seconds
+        async with await asyncio.wait_for(cluster.connect(), connect_timeout) as gateway:
+            reading.namespace = gateway.namespace
             with progress("reading the cluster"):
-                await asyncio.wait_for(require_response(gateway), limit)
-                await _read_namespaces(gateway, read, options, machines, is_required=is_required)
+                await asyncio.wait_for(require_response(gateway), timeout_seconds)
+                await _read_namespaces(gateway, reading, options, machines, is_required=is_required)
                 # With a kubeconfig, the Nodes are those of another cluster.
                 if options.pattern.is_plain and "kubeconfigSecretRef" not in options.pattern.machine["spec"]:
-                    await _read_nodes(gateway, read, machines)
-            if read.existing:
-                read.notes.append(f"compared with {gateway.label}")
+                    await _read_nodes(gateway, reading, machines)
+            if reading.existing:
+                reading.notes.append(f"compared with {gateway.label}")
 
     try:
         asyncio.run(connect_and_read())
     except (FivespotError, TimeoutError) as error:
         if isinstance(error, NoKubeconfig) and not is_named:
-            read.notes.append(f"there is no kubeconfig, so no cluster was read: {_REPLACES}")
+            reading.notes.append(f"there is no kubeconfig, so no cluster was read: {_REPLACES}")
         elif is_required:
             raise FivespotError(f"{error}\n{UNCHECKED}") from error
         else:
-            read.notes.append(unread_note("the cluster", str(error) or f"no answer within {limit} s"))
-    return read
+            reading.notes.append(
+                _unread_note("the cluster", str(error) or f"no answer within {timeout_seconds} s")
+            )
+    return reading
+
+
+def _is_cluster_named() -> bool:
+    """Whether the command line has an option that chooses the cluster or the user."""
+    context = click.get_current_context()
+    return any(
+        context.get_parameter_source(name) is ParameterSource.COMMANDLINE
+        for name in ("kubeconfig", "context", "acting_as", "as_group")
+    )
 
 
 async def _read_namespaces(
     gateway: "Gateway",
-    read: ClusterReading,
+    reading: ClusterReading,
     options: InitOptions,
     machines: Sequence[Manifest],
     *,
     is_required: bool,
 ) -> None:
-    """Fill `read.existing` with the stored objects of each namespace that `machines` name.
+    """Fill `reading.existing` with the stored objects of each namespace that `machines` name.
 
     `5spot init` compares its output with them. If the user may not read a namespace, raise Forbidden if
     `is_required`. Otherwise add a warning, and read only the stored schedules with the name of the machines'
@@ -132,22 +160,44 @@ async def _read_namespaces(
     """
     from fivespot.adapters.kube.client import errors, existing  # noqa: PLC0415 - not for --help
 
-    stored = await existing.read_all_machines(gateway)
-    for named in dict.fromkeys(it["metadata"].get("namespace") for it in machines):
-        namespace = named or gateway.namespace
+    all_machines = await existing.read_all_machines(gateway)
+    for manifest_namespace in dict.fromkeys(manifest["metadata"].get("namespace") for manifest in machines):
+        namespace = manifest_namespace or gateway.namespace
         try:
             here = await existing.read_namespace(gateway, namespace, options.pattern.providers)
         except errors.Forbidden as error:
             if is_required:
                 raise
-            read.notes.append(unread_note(f"the namespace {namespace}", str(error)))
-            here = await existing.read_namesakes(gateway, namespace, options.pattern.providers)
-        others = stored and [it for it in stored if it["metadata"]["namespace"] != namespace]
-        read.existing[named] = Existing(here=here, elsewhere=others)
+            here = await read_forbidden_namespace(gateway, namespace, options, error, reading.notes)
+        elsewhere = None
+        if all_machines is not None:
+            elsewhere = [machine for machine in all_machines if machine["metadata"]["namespace"] != namespace]
+        reading.existing[manifest_namespace] = Existing(here=here, elsewhere=elsewhere)
 
 
-async def _read_nodes(gateway: "Gateway", read: ClusterReading, machines: Sequence[Manifest]) -> None:
-    """Fill `read` with the Nodes, their labels, and the pods of those that get their first machine.
+async def read_forbidden_namespace(
+    gateway: "Gateway", namespace: str, options: InitOptions, error: FivespotError, notes: list[str]
+) -> list["Object"]:
+    """Add a warning about the refused list to `notes`, and return the schedules with the pattern's name.
+
+    These need only the right to `get`.
+    """
+    from fivespot.adapters.kube.client.existing import read_namesakes  # noqa: PLC0415 - not for --help
+
+    notes.append(_unread_note(f"the namespace {namespace}", str(error)))
+    return await read_namesakes(gateway, namespace, options.pattern.providers)
+
+
+async def read_node_list(gateway: "Gateway") -> NodeList:
+    """List the Nodes of the cluster. Raise Forbidden if the user may not."""
+    from fivespot.adapters.kube.client.existing import read_nodes  # noqa: PLC0415 - not for --help
+
+    bodies = await read_nodes(gateway)
+    return NodeList(bodies=bodies, labels={name: labels_of(body) for name, body in bodies.items()})
+
+
+async def _read_nodes(gateway: "Gateway", reading: ClusterReading, machines: Sequence[Manifest]) -> None:
+    """Fill `reading` with the Nodes, their labels, and the pods of those that get their first machine.
 
     `5spot init` needs them to check the Node names, and to name the pods that the first drain evicts. If the
     user may not list Nodes, only add a warning.
@@ -155,15 +205,15 @@ async def _read_nodes(gateway: "Gateway", read: ClusterReading, machines: Sequen
     from fivespot.adapters.kube.client import errors, existing  # noqa: PLC0415 - not for --help
 
     try:
-        bodies = await existing.read_nodes(gateway)
+        node_list = await read_node_list(gateway)
     except errors.Forbidden as error:
-        read.notes.append(warning(f"the Nodes could not be read\n  {one_line(str(error))}"))
+        reading.notes.append(warning(f"the Nodes could not be read\n  {one_line(str(error))}"))
         return
-    read.nodes = {name: read_node(body) for name, body in bodies.items()}
-    read.node_labels = {name: labels_of(body) for name, body in bodies.items()}
-    names = [name for name in map(host_of, machines) if name in bodies]
-    with_machine = read.with_machine
-    read.pods = await existing.read_pods(
-        gateway, [read.nodes[name] for name in names if name not in with_machine]
+    reading.nodes = {name: node_list.view(name) for name in node_list.bodies}
+    reading.node_labels = node_list.labels
+    names = [name for name in map(host_of, machines) if name in reading.nodes]
+    with_machine = reading.with_machine
+    reading.pods = await existing.read_pods(
+        gateway, [reading.nodes[name] for name in names if name not in with_machine]
     )
-    read.notes += system_notes(bodies[name] for name in names)
+    reading.notes += node_list.system_notes(names)

@@ -42,12 +42,8 @@ class SheetFile(click.File):
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> IO[Any]:
         """Open the file of SHEET. After `--nodes`, report a missing file as a Node name without a comma."""
-        if (
-            ctx is not None
-            and (nodes := ctx.params.get("nodes"))
-            and value != "-"
-            and not Path(value).exists()
-        ):
+        nodes = ctx.params.get("nodes") if ctx is not None else None
+        if nodes and value != "-" and not Path(value).exists():
             raise click.UsageError(f"put commas between the names: --nodes {nodes[-1]},{value}", ctx)
         return super().convert(value, param, ctx)
 
@@ -84,9 +80,9 @@ def cores(_context: click.Context, _option: click.Parameter, text: str | None) -
 
 def trigger_options(function: Callable[..., None]) -> Callable[..., None]:
     """Add a flag to `5spot init` for each trigger that needs no value, such as `--on-unlock`."""
-    for it in reversed(FLAG_TRIGGERS):
-        text = f"Give the host back at {it.event}.  [default: that of --like; else no]"
-        function = click.option(it.option, it.key, is_flag=True, help=text)(function)
+    for trigger in reversed(FLAG_TRIGGERS):
+        text = f"Give the host back at {trigger.event}.  [default: that of --like; else no]"
+        function = click.option(trigger.option, trigger.key, is_flag=True, help=text)(function)
     return function
 
 
@@ -110,13 +106,15 @@ def require_one_source(sheet: BinaryIO | None, nodes: Sequence[str]) -> None:
 
     With --nodes, also refuse an invalid selector, and the options that only work with a sheet.
     """
-    if (sheet is None) == (not nodes):
-        raise click.UsageError(f"give SHEET or --nodes NAME{'' if sheet is None else ', but not both'}")
+    if sheet is None and not nodes:
+        raise click.UsageError("give SHEET or --nodes NAME")
+    if sheet is not None and nodes:
+        raise click.UsageError("give SHEET or --nodes NAME, but not both")
     for text in nodes:
         if not names_in(text):
             checked_selector(text, "--nodes")
     if nodes:
-        _refuse(_ONLY_WITH_SHEET | _ONLY_WITH_CLUSTER_API, "--nodes")
+        _refuse_options(_ONLY_WITH_SHEET | _ONLY_WITH_CLUSTER_API, "--nodes")
 
 
 def require_one_way(pattern: FleetPattern) -> None:
@@ -125,12 +123,12 @@ def require_one_way(pattern: FleetPattern) -> None:
     `pattern` has the machine that `5spot init` copies for each host; it decides which of the two applies.
     """
     if pattern.is_plain:
-        _refuse(_ONLY_WITH_CLUSTER_API, "plain Nodes, which a sheet lists without --cluster")
+        _refuse_options(_ONLY_WITH_CLUSTER_API, "plain Nodes, which a sheet lists without --cluster")
     else:
-        _refuse(_ONLY_WITH_PLAIN_NODES, "Cluster API")
+        _refuse_options(_ONLY_WITH_PLAIN_NODES, "Cluster API")
 
 
-def _refuse(refused: Mapping[str, str], source: str) -> None:
+def _refuse_options(refused: Mapping[str, str], source: str) -> None:
     """Fail with a usage error if the command line has an option that does not work with `source`.
 
     `source` names the kind of input, such as `--nodes`. `refused` maps the parameter name of each such option
@@ -143,19 +141,20 @@ def _refuse(refused: Mapping[str, str], source: str) -> None:
             raise click.UsageError(f"{option.opts[0]} does not work with {source}: {refused[name]}")
 
 
-def require_agent(pattern: FleetPattern, *, has_programs: bool, give: str) -> None:
+def require_agent(pattern: FleetPattern, *, has_programs: bool, programs_hint: str) -> None:
     """Fail with a usage error if an option needs the node agent, but the machines would get none.
 
-    `give` says how the user can add programs; it is part of the error message. A machine gets the agent only
-    if it has a program or a trigger. `pattern` has the machine that is copied for each host, and
-    `has_programs` says that the sheet adds programs. Also refuse `--on-load` without `awayFor`.
+    A machine gets the agent only if it has a program or a trigger. `has_programs` says that the sheet adds
+    programs, and `programs_hint` how the user can add some. Also refuse `--on-load` without `awayFor`.
     """
     given = click.get_current_context().params
     if given[LOAD.key] and not waits_for_owner(pattern.machine):
         raise click.UsageError("--on-load needs --away-for: for how long the load has to be low, such as 10m")
     for option in ("--away-for", "--keep-awake", "--wake-up", "--owner-first"):
-        if given[option[2:].replace("-", "_")] and not agent_note(pattern.machine, has_programs=has_programs):
-            others = " or ".join(it.option for it in FLAG_TRIGGERS)
+        parameter = option.removeprefix("--").replace("-", "_")
+        if given[parameter] and not agent_note(pattern.machine, has_programs=has_programs):
+            trigger_flags = " or ".join(trigger.option for trigger in FLAG_TRIGGERS)
             raise click.UsageError(
-                f"{option} needs the node agent, which watches for the owner: add {give} or {others}"
+                f"{option} needs the node agent, which watches for the owner: "
+                f"add {programs_hint} or {trigger_flags}"
             )

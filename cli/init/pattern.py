@@ -59,12 +59,12 @@ def built_in_pattern(
     The schedule lends at night and at weekends in `timezone`, by default this computer's. With `cluster`, the
     hosts join that Cluster with the k0s `version`; without it, they are plain Nodes.
     """
-    known = timezone or _local_zone()
-    timezone = zones.canonical(known or zones.DEFAULT).replace("Etc/UTC", "UTC")
+    known_zone = timezone or _local_zone()
+    timezone = zones.canonical(known_zone or zones.DEFAULT).replace("Etc/UTC", "UTC")
     summary = f"for nights and weekends in {timezone}; see their week with `5spot simulate FILE`"
     pattern = attrs.evolve(default_pattern(cluster, timezone), summary=summary)
     notes: list[str] = []
-    if not known:
+    if not known_zone:
         notes.append(
             warning(f"this computer's time zone is unknown, so the schedule has {timezone}; set --timezone")
         )
@@ -99,11 +99,18 @@ def file_pattern(
     documents, problems = load_documents([path])
     fleet = Fleet.from_documents(documents, problems, allowed)
     require_sound(fleet, [path], "printed")
-    bodies = [one.body for one in documents]
-    pattern, state = without_state(pattern_in(bodies, fleet, path, for_nodes=for_nodes))
+    bodies = [document.body for document in documents]
+    pattern, dropped_state = without_state(pattern_in(bodies, fleet, path, for_nodes=for_nodes))
+    pattern = attrs.evolve(pattern, summary=f"like {pattern.machine['metadata']['name']}")
+    first_machine = next(body for body in bodies if body["kind"] == MACHINE_KIND)
+    dropped_state += [f"the annotation {key}" for key in sorted(dropped_annotations(first_machine))]
+    return pattern, _copy_warnings(pattern, fleet, path, dropped_state)
+
+
+def _copy_warnings(pattern: FleetPattern, fleet: Fleet, path: str, dropped_state: Sequence[str]) -> list[str]:
+    """Return warnings about what the copies lack of `fleet`, which was read from the file `path`."""
     name = pattern.machine["metadata"]["name"]
     spec = pattern.machine["spec"]
-    pattern = attrs.evolve(pattern, summary=f"like {name}")
     notes: list[str] = []
     if not pattern.providers:
         notes.append(
@@ -111,11 +118,9 @@ def file_pattern(
                 f"{path} lacks {spec['schedule']['kind']} {spec['schedule']['name']}, so the output does, too"
             )
         )
-    first = next(body for body in bodies if body["kind"] == MACHINE_KIND)
-    state += [f"the annotation {key}" for key in sorted(dropped_annotations(first))]
-    if state:
-        notes.append(warning(f"not copied, also not to {name} itself: {', '.join(state)}"))
-    others = (*pattern.others, *(it.body for it in fleet.providers))
+    if dropped_state:
+        notes.append(warning(f"not copied, also not to {name} itself: {', '.join(dropped_state)}"))
+    others = (*pattern.others, *(provider.body for provider in fleet.providers))
     if dropped := {key for body in others for key in dropped_annotations(body)}:
         notes.append(
             warning(f"not copied from the other objects of {path}: the annotations {listed(dropped, 20)}")
@@ -124,7 +129,7 @@ def file_pattern(
         notes.append(
             warning(f"the machines of {path} differ in {listed(unshared, 20)}; the copies follow {name}")
         )
-    return pattern, notes
+    return notes
 
 
 def with_programs(options: InitOptions) -> InitOptions:
@@ -135,11 +140,11 @@ def with_programs(options: InitOptions) -> InitOptions:
     """
     if not options.programs:
         return options
-    before = options.pattern.machine["spec"].get("killIfCommands") or ()
+    pattern_programs = options.pattern.machine["spec"].get("killIfCommands") or ()
     machine = with_value(options.pattern.machine, "spec.killIfCommands", list(options.programs))
     if (mistake := program_mistake(machine, options.allowed)) is not None:
         raise click.BadParameter(f"{shown(mistake.value)}: {mistake.text}", param_hint="'--program'")
     notes = list(options.notes)
-    if lost := [it for it in before if it not in options.programs]:
-        notes.append(warning(f"--program replaces these programs of --like: {', '.join(lost)}"))
+    if replaced := [program for program in pattern_programs if program not in options.programs]:
+        notes.append(warning(f"--program replaces these programs of --like: {', '.join(replaced)}"))
     return attrs.evolve(options, pattern=attrs.evolve(options.pattern, machine=machine), notes=notes)

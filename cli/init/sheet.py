@@ -20,6 +20,7 @@ from fivespot.core.tools.inventory.columns import (
     CLUSTER_API_SHEET,
     NODE_HEADINGS,
     PLAIN_NODE_SHEET,
+    SheetKind,
 )
 from fivespot.core.tools.inventory.existing import Manifest, Output, host_of
 from fivespot.core.tools.inventory.headings import column_notes
@@ -54,64 +55,102 @@ def print_rows(
     to check the Node names, and to find what an apply would replace. `mapped` has the headings that
     `--column` gives to columns.
     """
-    sheet, labels = _read(options, file, mapped)
-    manifests, notes = _manifests(options, sheet, labels, file.name)
-    read = read_cluster(cluster, options, [it for it in manifests if it["kind"] == MACHINE_KIND])
-    if read.nodes is not None:
-        require_no_problems([*node_problems(sheet.rows, read.nodes, read.with_machine, file.name)], "printed")
+    sheet, labels = _read_sheet_and_labels(options, file, mapped)
+    manifests, notes = _manifests_and_notes(options, sheet, labels, file.name)
+    reading = read_cluster(
+        cluster, options, [manifest for manifest in manifests if manifest["kind"] == MACHINE_KIND]
+    )
+    if reading.nodes is not None:
+        require_no_problems(
+            [*node_problems(sheet.rows, reading.nodes, reading.with_machine, file.name)], "printed"
+        )
     if options.pattern.is_plain:
-        of_nodes = [key for key in options.labels if column_name(key) not in labels]
-        manifests, of_labels = _with_node_labels(manifests, of_nodes, read)
-        notes += of_labels
-    found = update(manifests, read.existing, read.namespace, options.stock)
+        node_label_keys = [key for key in options.labels if column_name(key) not in labels]
+        manifests, node_label_notes = _with_node_labels(manifests, node_label_keys, reading)
+        notes += node_label_notes
+    output = update(manifests, reading.existing, reading.namespace, options.stock)
     if options.pattern.is_plain:
-        found = _in_namespaces(found, read.namespace)
-        notes += _node_notes(found.machines, read, options.pattern)
-    heading = counted(len(found.machines), "machine")
+        output = _in_namespaces(output, reading.namespace)
+        notes += _node_notes(output.machines, reading, options.pattern)
+    heading = counted(len(output.machines), "machine")
     with progress(f"writing {heading}"):
-        echo_manifests([*found.providers, *found.machines], options.output)
-    if not found.follows_stored:
+        echo_manifests([*output.providers, *output.machines], options.output)
+    if not output.follows_stored:
         heading += f" {options.pattern.summary}"
-    echo_remarks([heading, *found.notes, *read.notes, *options.notes, *notes])
+    echo_remarks([heading, *output.notes, *reading.notes, *options.notes, *notes])
 
 
-def _read(options: InitOptions, file: BinaryIO, mapped: Mapping[str, str]) -> tuple[Sheet, list[str]]:
+def _read_sheet_and_labels(
+    options: InitOptions, file: BinaryIO, mapped: Mapping[str, str]
+) -> tuple[Sheet, list[str]]:
     """Read the CSV file of `5spot init`; return the sheet, and its columns that become labels.
 
-    `mapped` has the headings that `--column` gives to columns. Fail with a usage error if a label has no
-    values, or an option needs an agent that the machines would lack. Also fail if a sheet for plain Nodes has
-    addresses or SSH logins and no column for the Node: the user has probably forgotten `--cluster`.
+    `mapped` has the headings that `--column` gives to columns.
     """
-    pattern = options.pattern
-    kind = PLAIN_NODE_SHEET if pattern.is_plain else CLUSTER_API_SHEET
-    is_unclear = pattern.is_plain and options.stock is not None and not mapped.keys() & NODE_HEADINGS
-    if pattern.is_plain:
-        mapped = {
-            "name" if column in NODE_HEADINGS else column: heading for column, heading in mapped.items()
-        }
-    labels = [*map(column_name, options.labels), *(it for it in mapped if it not in kind.columns)]
-    optional = [column_name(key) for key in pattern.machine["metadata"].get("labels", {})]
-    optional += [_ROOM] if pattern.is_plain else []
-    sheet = read_sheet(file.read(MAX_BYTES + 1), file.name, mapped, [*kind.columns, *labels, *optional], kind)
+    if options.pattern.is_plain:
+        return _read_plain_sheet(options, file, mapped)
+    sheet, labels = _parse_sheet(options, file, mapped, CLUSTER_API_SHEET)
+    return sheet, _checked_labels(options.pattern, sheet, labels, mapped)
+
+
+def _read_plain_sheet(
+    options: InitOptions, file: BinaryIO, mapped: Mapping[str, str]
+) -> tuple[Sheet, list[str]]:
+    may_lack_cluster = options.stock is not None and not mapped.keys() & NODE_HEADINGS
+    mapped = {"name" if column in NODE_HEADINGS else column: heading for column, heading in mapped.items()}
+    sheet, labels = _parse_sheet(options, file, mapped, PLAIN_NODE_SHEET, optional_labels=[_ROOM])
+    if may_lack_cluster:
+        _refuse_sheet_for_cluster_api(sheet)
     filled = filled_columns(sheet.rows)
-    heading = sheet.sources.get("name", "name")
+    # The Nodes have the labels that are no columns.
+    labels = [name for name in (*labels, _ROOM) if name in filled or name in mapped]
+    return sheet, _checked_labels(options.pattern, sheet, labels, mapped)
+
+
+def _parse_sheet(
+    options: InitOptions,
+    file: BinaryIO,
+    mapped: Mapping[str, str],
+    kind: SheetKind,
+    optional_labels: Sequence[str] = (),
+) -> tuple[Sheet, list[str]]:
+    """Return the sheet, and the columns that `--label` and `--column` ask for as labels."""
+    labels = [*map(column_name, options.labels), *(name for name in mapped if name not in kind.columns)]
+    pattern_labels = map(column_name, options.pattern.machine["metadata"].get("labels", {}))
+    used_columns = [*kind.columns, *labels, *pattern_labels, *optional_labels]
+    return read_sheet(file.read(MAX_BYTES + 1), file.name, mapped, used_columns, kind), labels
+
+
+def _refuse_sheet_for_cluster_api(sheet: Sheet) -> None:
+    """Fail if the sheet has addresses or SSH logins, and no column for the Node: `--cluster` is forgotten."""
+    name_heading = sheet.sources.get("name", "name")
+    filled = filled_columns(sheet.rows)
     has_logins = any(name in ADDRESS_HEADINGS or name.startswith("ssh") for name in filled)
-    if is_unclear and heading not in NODE_HEADINGS and has_logins:
+    if has_logins and name_heading not in NODE_HEADINGS:
         raise click.UsageError(
             "--cluster is missing: 5spot init hosts.csv --cluster NAME\n"
-            f"If the hosts are Nodes of your cluster already, add --column node={heading} instead."
+            f"If the hosts are Nodes of your cluster already, add --column node={name_heading} instead."
         )
-    if pattern.is_plain:
-        # The Nodes have the labels that are no columns.
-        labels = [name for name in (*labels, _ROOM) if name in filled or name in mapped]
+
+
+def _checked_labels(
+    pattern: FleetPattern, sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, str]
+) -> list[str]:
+    """Return `labels` and the columns that are named like a label of the pattern.
+
+    Fail with a usage error if an option needs an agent that the machines would lack, or a label is empty.
+    """
     labels = [*dict.fromkeys([*labels, *inherited_columns(pattern, sheet.rows)])]
-    has_programs = "programs" in filled
-    require_agent(pattern, has_programs=has_programs, give="the column programs")
+    require_agent(pattern, has_programs=_has_programs(sheet), programs_hint="the column programs")
     _require_labels(sheet, labels, mapped)
-    return sheet, labels
+    return labels
 
 
-def _manifests(
+def _has_programs(sheet: Sheet) -> bool:
+    return "programs" in filled_columns(sheet.rows)
+
+
+def _manifests_and_notes(
     options: InitOptions, sheet: Sheet, labels: Sequence[str], file: str
 ) -> tuple[list[Manifest], list[str]]:
     """Return the manifests of all rows, and notes. End the command if a row is wrong.
@@ -121,19 +160,10 @@ def _manifests(
     protect their owners, and where a cell replaces the value of an option.
     """
     given = click.get_current_context().params
-    like = given["like"]
-    pattern = options.pattern
+    has_like = given["like"] is not None
     rows = sheet.rows
-    notes = [] if pattern.is_plain else _memory_notes(pattern)
-    if like is not None:
-        pattern, label_notes = without_host_metadata(pattern, rows, labels, options.labels)
-        notes += label_notes if pattern.is_plain else label_notes + _copy_notes(pattern)
-    notes += column_notes(sheet, labels)
-    has_programs = "programs" in filled_columns(rows)
-    if pattern.is_plain:
-        notes += plain_node_notes(pattern.machine, has_programs=has_programs)
-    elif like is None and (note := agent_note(pattern.machine, has_programs=has_programs)):
-        notes.append(f"{note}; see docs/agent.md")
+    prepare = _pattern_for_plain_nodes if options.pattern.is_plain else _pattern_for_cluster_api
+    pattern, notes = prepare(options, sheet, labels, has_like=has_like)
     with progress(f"checking {counted(len(rows), 'row')}"):
         manifests, problems = manifests_of(
             sheet,
@@ -144,33 +174,64 @@ def _manifests(
             allowed=options.allowed,
         )
     require_no_problems(problems, "printed")
-    sources = dict.fromkeys(sheet.kind.columns if like else (), "--like")
-    sources |= {"namespace": "--namespace"} if given["namespace"] else {}
+    option_by_column = dict.fromkeys(sheet.kind.columns if given["like"] else (), "--like")
+    if given["namespace"]:
+        option_by_column["namespace"] = "--namespace"
     if options.programs:  # the cells add to them
-        sources.pop("programs", None)
-    notes += unprotected_notes(rows, pattern.machine) + replacement_notes(rows, pattern.machine, sources)
+        option_by_column.pop("programs", None)
+    notes += unprotected_notes(rows, pattern.machine) + replacement_notes(
+        rows, pattern.machine, option_by_column
+    )
     return manifests, notes + line_notes(sheet) + cell_notes(rows, labels)
 
 
+def _pattern_for_plain_nodes(
+    options: InitOptions, sheet: Sheet, labels: Sequence[str], *, has_like: bool
+) -> tuple[FleetPattern, list[str]]:
+    """Return the pattern to copy for each row, and notes on it and on the columns."""
+    pattern = options.pattern
+    notes: list[str] = []
+    if has_like:
+        pattern, notes = without_host_metadata(pattern, sheet.rows, labels, options.labels)
+    notes += column_notes(sheet, labels)
+    notes += plain_node_notes(pattern.machine, has_programs=_has_programs(sheet))
+    return pattern, notes
+
+
+def _pattern_for_cluster_api(
+    options: InitOptions, sheet: Sheet, labels: Sequence[str], *, has_like: bool
+) -> tuple[FleetPattern, list[str]]:
+    """Return the pattern to copy for each row, and notes on it and on the columns."""
+    pattern = options.pattern
+    notes = _memory_notes(pattern)
+    if has_like:
+        pattern, label_notes = without_host_metadata(pattern, sheet.rows, labels, options.labels)
+        return pattern, notes + label_notes + _copy_notes(pattern) + column_notes(sheet, labels)
+    notes += column_notes(sheet, labels)
+    if note := agent_note(pattern.machine, has_programs=_has_programs(sheet)):
+        notes.append(f"{note}; see docs/agent.md")
+    return pattern, notes
+
+
 def _with_node_labels(
-    manifests: Sequence[Manifest], keys: Sequence[str], read: ClusterReading
+    manifests: Sequence[Manifest], keys: Sequence[str], reading: ClusterReading
 ) -> tuple[list[Manifest], Sequence[str]]:
     """Copy the labels `keys` from each Node to its machine; return all manifests, and notes.
 
     `keys` are the values of `--label` that are no column of the sheet. If there are some and the Nodes could
     not be read, fail with a usage error.
     """
-    if keys and read.nodes is None:
-        echo_remarks(read.notes)
+    if keys and reading.nodes is None:
+        echo_remarks(reading.notes)
         message = f"{keys[0]!r}: no such column has a value, and the Nodes could not be read"
         raise click.BadParameter(message, param_hint="'--label'")
     machines, notes = with_node_labels(
-        [it for it in manifests if it["kind"] == MACHINE_KIND], keys, read.node_labels
+        [manifest for manifest in manifests if manifest["kind"] == MACHINE_KIND], keys, reading.node_labels
     )
-    return [*(it for it in manifests if it["kind"] != MACHINE_KIND), *machines], notes
+    return [*(manifest for manifest in manifests if manifest["kind"] != MACHINE_KIND), *machines], notes
 
 
-def _in_namespaces(found: Output, default: str) -> Output:
+def _in_namespaces(output: Output, default: str) -> Output:
     """Return the manifests, with the namespace `default` on each that has none.
 
     The namespace must be explicit, because the consent label of a Node names it.
@@ -181,28 +242,30 @@ def _in_namespaces(found: Output, default: str) -> Output:
         return with_value(body, "metadata.namespace", body["metadata"].get("namespace", default))
 
     return attrs.evolve(
-        found, providers=[*map(placed, found.providers)], machines=[*map(placed, found.machines)]
+        output, providers=[*map(placed, output.providers)], machines=[*map(placed, output.machines)]
     )
 
 
-def _node_notes(machines: Sequence[Manifest], read: ClusterReading, pattern: FleetPattern) -> list[str]:
+def _node_notes(machines: Sequence[Manifest], reading: ClusterReading, pattern: FleetPattern) -> list[str]:
     """Return notes on the pods that the first drain evicts, and the commands that set the consent label.
 
-    A Node is lent only with that label. Also warn of Nodes that are not registered. `read` is what could be
-    read from the cluster, and `pattern` has the machine that all `machines` are copies of.
+    A Node is lent only with that label. Also warn of Nodes that are not registered.
     """
-    by_namespace = grouped(machines, lambda it: it["metadata"]["namespace"])
-    names = {namespace: [*map(host_of, same)] for namespace, same in by_namespace.items()}
-    if (nodes := read.nodes) is None:
-        return unchecked_notes(names)
-    with_machine = read.with_machine
-    new = [nodes[name] for name in map(host_of, machines) if name not in with_machine]
-    notes = drain_notes(new, read.pods, at_once=waits_for_owner(pattern.machine))
-    if gone := [name for name in map(host_of, machines) if name not in nodes]:
-        notes.append(warning(f"these Nodes have a machine, but are not registered: {listed(gone, 20)}"))
-    for namespace, same in names.items():
+    by_namespace = grouped(machines, lambda manifest: manifest["metadata"]["namespace"])
+    hosts_by_namespace = {namespace: [*map(host_of, members)] for namespace, members in by_namespace.items()}
+    nodes = reading.nodes
+    if nodes is None:
+        return unchecked_notes(hosts_by_namespace)
+    with_machine = reading.with_machine
+    new_nodes = [nodes[name] for name in map(host_of, machines) if name not in with_machine]
+    notes = drain_notes(new_nodes, reading.pods, at_once=waits_for_owner(pattern.machine))
+    if unregistered := [name for name in map(host_of, machines) if name not in nodes]:
+        notes.append(
+            warning(f"these Nodes have a machine, but are not registered: {listed(unregistered, 20)}")
+        )
+    for namespace, members in hosts_by_namespace.items():
         notes += consent_notes(
-            [nodes[name] for name in same if name in nodes], namespace, with_machine=with_machine
+            [nodes[name] for name in members if name in nodes], namespace, with_machine=with_machine
         )
     return notes
 
@@ -227,7 +290,8 @@ def _memory_notes(pattern: FleetPattern) -> list[str]:
     `pattern` has the machine of Cluster API that `5spot init` copies for each host.
     """
     spec = pattern.machine["spec"]
-    if (notes := owner_first_notes(pattern.machine)) or reserves_memory(spec["bootstrapSpec"]):
+    notes = owner_first_notes(pattern.machine)
+    if notes or reserves_memory(spec["bootstrapSpec"]):
         return notes
     return ["pods may take all memory of a host; --reserve-memory keeps some for its owner"]
 
@@ -239,7 +303,7 @@ def _require_labels(sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, st
     `--column` names, so that the error can name the right option.
     """
     filled = filled_columns(sheet.rows)
-    keys: dict[str, str] = {}
+    column_by_key: dict[str, str] = {}
     for name in labels:
         option = "'--column'" if name in mapped else "'--label'"
         if name not in filled:
@@ -247,6 +311,7 @@ def _require_labels(sheet: Sheet, labels: Sequence[str], mapped: Mapping[str, st
                 f"{mapped.get(name, name)!r}: no such column has a value; there are {listed(filled, 20)}"
             )
             raise click.BadParameter(message, param_hint=option)
-        if (first := keys.setdefault(label_key(name), name)) != name:
+        first = column_by_key.setdefault(label_key(name), name)
+        if first != name:
             message = f"{first!r} and {name!r} become one label; rename one with --column KEY=HEADING"
             raise click.BadParameter(message, param_hint=option)

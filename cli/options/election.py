@@ -40,17 +40,17 @@ def election_options(default_name: str) -> Callable[[F], F]:
         default_name: the default that the help shows for the name of the Lease.
     """
 
-    def seconds(flag: str, default: float, of_finos: str, text: str) -> Callable[[F], F]:
+    def duration_option(flag: str, default: float, finos_variable: str, text: str) -> Callable[[F], F]:
         """Return an option for one duration of the leader election, with the help `text`.
 
-        `of_finos` is the environment variable that finos/5-spot uses for it. It is accepted beside ours.
+        The environment variable of finos/5-spot is accepted beside ours.
         """
         return setting(
             f"--{flag}",
             type=SECONDS,
             metavar="SECONDS",
             default=default,
-            envvar=[f"FIVESPOT_{flag.upper().replace('-', '_')}", of_finos],
+            envvar=[f"FIVESPOT_{flag.upper().replace('-', '_')}", finos_variable],
             help=text,
         )
 
@@ -60,7 +60,7 @@ def election_options(default_name: str) -> Callable[[F], F]:
             envvar="OPERATOR_INSTANCE_COUNT",
             hidden=True,
             expose_value=False,
-            callback=_refuse_shares,
+            callback=_refuse_several_instances,
         ),
         setting(
             "--leader-elect/--no-leader-elect",
@@ -70,19 +70,19 @@ def election_options(default_name: str) -> Callable[[F], F]:
             "the others are standbys.",
         ),
         lease_options(default_name),
-        seconds(
+        duration_option(
             "lease-duration",
             15,
             "LEASE_DURATION_SECONDS",
             "A standby takes over if the leader has not renewed the Lease for this time.",
         ),
-        seconds(
+        duration_option(
             "renew-deadline",
             10,
             "LEASE_RENEW_DEADLINE_SECONDS",
             "The leader stops if it cannot renew the Lease for this time.",
         ),
-        seconds(
+        duration_option(
             "retry-period",
             2,
             "LEASE_RETRY_PERIOD_SECONDS",
@@ -126,7 +126,7 @@ def election_options(default_name: str) -> Callable[[F], F]:
     return decorate
 
 
-def _refuse_shares(_context: click.Context, _option: click.Parameter, value: str | None) -> None:
+def _refuse_several_instances(_context: click.Context, _option: click.Parameter, value: str | None) -> None:
     """Refuse an instance count above 1.
 
     finos/5-spot could divide a fleet among instances. Here, each instance would handle all machines.

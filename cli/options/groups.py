@@ -11,19 +11,19 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.names import BOOTSTRAP_GROUPS, INFRASTRUCTURE_GROUPS
 
 
-def _option(of: str, default: tuple[str, ...]) -> Callable[[F], F]:
-    """Return the option `--bootstrap-group` or `--infrastructure-group`; `of` is its first word.
+def _group_option(role: str, default: tuple[str, ...]) -> Callable[[F], F]:
+    """Return the option `--bootstrap-group` or `--infrastructure-group`; `role` is its first word.
 
     Its values are the API groups from which a machine's bootstrap or infrastructure object may be.
     """
     return setting(
-        f"--{of}-group",
-        f"{of}_groups",
+        f"--{role}-group",
+        f"{role}_groups",
         multiple=True,
         metavar="GROUP",
         default=default,
-        envvar=f"FIVESPOT_{of.upper()}_GROUPS",
-        help=f"API group whose kinds may be the {of} object of a machine. It replaces the default groups. "
+        envvar=f"FIVESPOT_{role.upper()}_GROUPS",
+        help=f"API group whose kinds may be the {role} object of a machine. It replaces the default groups. "
         "May be repeated.",
     )
 
@@ -48,5 +48,5 @@ def group_options(command: F) -> F:
             raise click.BadParameter(message, param_hint=f"'--{error.field}-group'") from error
         return command(*args, allowed=allowed, **others)
 
-    bootstrap: Callable[[F], F] = _option("bootstrap", BOOTSTRAP_GROUPS)
-    return with_options(gathered, bootstrap, _option("infrastructure", INFRASTRUCTURE_GROUPS))
+    bootstrap: Callable[[F], F] = _group_option("bootstrap", BOOTSTRAP_GROUPS)
+    return with_options(gathered, bootstrap, _group_option("infrastructure", INFRASTRUCTURE_GROUPS))

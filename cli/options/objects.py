@@ -56,12 +56,12 @@ class MachineName(ObjectName):
 
     def convert(self, value: object, param: click.Parameter | None, ctx: click.Context | None) -> str:
         """Return `NAME` or `NAMESPACE/NAME`, without kubectl's prefix `sm/`; or fail with a usage error."""
-        *before, name = str(value).split("/")
-        if before and _is_machine_kind(before[0]):
-            del before[0]
-        if len(before) > 1:
+        *prefixes, name = str(value).split("/")
+        if prefixes and _is_machine_kind(prefixes[0]):
+            del prefixes[0]
+        if len(prefixes) > 1:
             self.fail(f"{value!r}: write NAME, sm/NAME or NAMESPACE/NAME", param, ctx)
-        namespace = [NAMESPACE.convert(part, param, ctx) for part in before]
+        namespace = [NAMESPACE.convert(part, param, ctx) for part in prefixes]
         return "/".join([*namespace, super().convert(name, param, ctx)])
 
 

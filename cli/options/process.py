@@ -48,15 +48,15 @@ class ProcessOptions:
 def process_options(command: F) -> F:
     """Add `--kubeconfig`, `--log-level`, `--metrics-port` and so on. The command gets them as `process`."""
 
-    def port(flag: str, default: int, variable: str, shown: str) -> Callable[[F], F]:
-        """Return the option for the port that serves the paths `shown`. `default` applies only in a pod."""
+    def port_option(flag: str, default: int, variable: str, url_paths: str) -> Callable[[F], F]:
+        """Return the option for the port that serves `url_paths`. `default` applies only in a pod."""
         return setting(
             flag,
             type=click.IntRange(0, 65535),
             metavar="PORT",
             envvar=variable,
             callback=lambda _context, _option, given: _port(given, default),
-            help=f"Serve {shown} on this port; 0 turns it off.  [default: {default} in a pod, else 0]",
+            help=f"Serve {url_paths} on this port; 0 turns it off.  [default: {default} in a pod, else 0]",
         )
 
     options = (
@@ -76,8 +76,8 @@ def process_options(command: F) -> F:
             callback=_or_rust_variable("RUST_LOG_FORMAT", {"json": "json", "text": "text"}),
             help="Format of the log; auto is text on a terminal, else JSON.",
         ),
-        port("--metrics-port", _METRICS_PORT, "METRICS_PORT", "/metrics"),
-        port("--health-port", _HEALTH_PORT, "HEALTH_PORT", "/healthz and /readyz"),
+        port_option("--metrics-port", _METRICS_PORT, "METRICS_PORT", "/metrics"),
+        port_option("--health-port", _HEALTH_PORT, "HEALTH_PORT", "/healthz and /readyz"),
         setting(
             "--bind-address",
             metavar="ADDRESS",
@@ -114,8 +114,11 @@ def _or_rust_variable(
         """
         if context.get_parameter_source(option.name or "") is not ParameterSource.DEFAULT:
             return given
-        entries = (entry.strip().rpartition("=") for entry in os.environ.get(variable, "").lower().split(","))
-        by_module = {module: values[value] for module, _, value in entries if value in values}
+        by_module = {}
+        for entry in os.environ.get(variable, "").lower().split(","):
+            module, _, value = entry.strip().rpartition("=")
+            if value in values:
+                by_module[module] = values[value]
         return by_module.get("five_spot") or by_module.get("", given)
 
     return choose

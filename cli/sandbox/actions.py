@@ -37,42 +37,45 @@ class Actions:
         namespace and the name of the machine. The result is a sentence for the user.
         """
         machine = read_machine(await self._gateway.get(MACHINES, *key))
-        if (away_for := machine.intent.away_for) is not None:
+        _, name = key
+        away_for = machine.intent.away_for
+        if away_for is not None:
             if await self._toggle_owner(machine.intent.node_name):
-                return (
-                    f"the owner of {key[1]} has started {_PROGRAM}, and stays until you press the key again"
-                )
-            return f"the owner of {key[1]} has left, and counts as away in {away_for.text}"
+                return f"the owner of {name} has started {_PROGRAM}, and stays until you press the key again"
+            return f"the owner of {name} has left, and counts as away in {away_for.text}"
         node, uid = node_to_ask(machine)
         patch = node_patch(uid, request_annotations(reason_of_program(_PROGRAM), self._clock.now()))
         await self._gateway.merge_patch(NODES, None, node, patch)
-        return f"the owner of {key[1]} has started {_PROGRAM}"
+        return f"the owner of {name} has started {_PROGRAM}"
 
     async def _toggle_owner(self, node: str) -> bool:
         """Let the owner of a plain Node arrive or leave. Return whether the owner is there now.
 
         A sandbox has no real hosts; its simulated agent reads the owner's presence from this annotation.
         """
-        found = await self._gateway.get(NODES, None, node)
-        arrives = OWNER_PRESENT not in found["metadata"].get("annotations", {})
+        body_of_node = await self._gateway.get(NODES, None, node)
+        arrives = OWNER_PRESENT not in body_of_node["metadata"].get("annotations", {})
         patch = {"metadata": {"annotations": {OWNER_PRESENT: "true" if arrives else None}}}
         await self._gateway.merge_patch(NODES, None, node, patch)
         return arrives
 
     async def release(self, key: Key) -> str:
         """Let the reclaimed machine `key` (namespace, name) join again; return a message for the user."""
-        out = reclaimed(read_machine(await self._gateway.get(MACHINES, *key)))
-        if out is None:
-            return f"{key[1]} is not out after a reclaim: nothing to release"
-        patch = {"metadata": {"annotations": {RECLAIM_RELEASE: out.release}}}
+        _, name = key
+        reclaim = reclaimed(read_machine(await self._gateway.get(MACHINES, *key)))
+        if reclaim is None:
+            return f"{name} is not out after a reclaim: nothing to release"
+        patch = {"metadata": {"annotations": {RECLAIM_RELEASE: reclaim.release}}}
         await self._gateway.merge_patch(MACHINES, *key, patch)
-        return f"{key[1]} is released: its schedule decides again"
+        return f"{name} is released: its schedule decides again"
 
     async def switch(self, key: Key) -> str:
         """Toggle the kill switch of the machine `key` (namespace, name); return a message for the user."""
-        on = not (await self._gateway.get(MACHINES, *key))["spec"].get("killSwitch")
+        _, name = key
+        machine = await self._gateway.get(MACHINES, *key)
+        on = not machine["spec"].get("killSwitch")
         await self._gateway.merge_patch(MACHINES, *key, {"spec": {"killSwitch": on}})
-        return f"spec.killSwitch of {key[1]} is {str(on).lower()}"
+        return f"spec.killSwitch of {name} is {str(on).lower()}"
 
     async def break_provider(self, key: Key) -> str:
         """Delete the provider of a machine, so that its answer cannot be read; or create it again.
@@ -83,13 +86,13 @@ class Actions:
         reference: Mapping[str, Any] = (await self._gateway.get(MACHINES, *key))["spec"]["schedule"]
         return await self.toggle_provider((reference["kind"], key[0], reference["name"]))
 
-    async def toggle_provider(self, named: tuple[str, str, str]) -> str:
+    async def toggle_provider(self, provider_key: tuple[str, str, str]) -> str:
         """Delete the provider with this kind, namespace and name; or create it again.
 
         This simulates the start and the end of a provider's outage. Return a sentence for the user.
         """
-        kind, namespace, name = named
-        if (deleted := self._deleted.pop(named, None)) is not None:
+        kind, namespace, name = provider_key
+        if (deleted := self._deleted.pop(provider_key, None)) is not None:
             resource, body = deleted
             await self._gateway.create(resource, namespace, body)
             return f"the provider {name} is back"
@@ -97,5 +100,5 @@ class Actions:
         body = await self._gateway.get(resource, namespace, name)
         await self._gateway.delete(resource, namespace, name)
         metadata = {key: body["metadata"][key] for key in ("name", "annotations") if key in body["metadata"]}
-        self._deleted[named] = resource, {"metadata": metadata, "spec": body["spec"]}
+        self._deleted[provider_key] = resource, {"metadata": metadata, "spec": body["spec"]}
         return f"the provider {name} cannot be read; its machines stay as they are"

@@ -81,38 +81,40 @@ async def sandbox(
         kubeconfig: the file to write; None for a temporary one. It is deleted at the end.
         delays: how long hosts take to start and stop.
     """
-    async with cluster(clock) as here:
-        here.serve_kinds(manifests.documents, manifests.allowed)
-        created = missing_objects(manifests.fleet, manifests.documents, here.kubeconfig)
-        here.apply([_SYSTEM, *created])
+    async with cluster(clock) as api_cluster:
+        api_cluster.serve_kinds(manifests.documents, manifests.allowed)
+        created = missing_objects(manifests.fleet, manifests.documents, api_cluster.kubeconfig)
+        api_cluster.apply([_SYSTEM, *created])
         try:
-            skipped = here.apply(manifests.documents)
+            skipped = api_cluster.apply(manifests.documents)
         except Refused as refused:
             raise click.ClickException(refused.status["message"]) from refused
-        with _written(kubeconfig, here.kubeconfig) as file:
+        with _private_file(kubeconfig, api_cluster.kubeconfig) as file:
             async with (
                 await Gateway.connect(kubeconfig=file) as gateway,
-                await Gateway.connect(kubeconfig=file) as others,
+                await Gateway.connect(kubeconfig=file) as other_client,
             ):
-                working = asyncio.ensure_future(_work(here, gateway, others, clock, manifests, delays))
+                controllers_task = asyncio.ensure_future(
+                    _run_controllers(api_cluster, gateway, other_client, clock, manifests, delays)
+                )
                 try:
                     yield Sandbox(
-                        cluster=here,
-                        gateway=others,
+                        cluster=api_cluster,
+                        gateway=other_client,
                         kubeconfig=file,
                         created=created,
                         skipped=skipped,
-                        failed=working,
+                        failed=controllers_task,
                     )
                 finally:
-                    working.cancel()
-                    await asyncio.gather(working, return_exceptions=True)
+                    controllers_task.cancel()
+                    await asyncio.gather(controllers_task, return_exceptions=True)
 
 
-async def _work(
-    here: Cluster,
+async def _run_controllers(
+    api_cluster: Cluster,
     gateway: Gateway,
-    others: Gateway,
+    other_client: Gateway,
     clock: VirtualClock,
     manifests: Manifests,
     delays: Delays,
@@ -120,7 +122,7 @@ async def _work(
     """Run the machine controller, the providers and the stand-ins of the sandbox, until cancelled.
 
     The stand-ins simulate Cluster API, the hosts and their agents; `delays` says how long hosts take to start
-    and stop. They use the client `others`, and the controllers use `gateway`.
+    and stop. They use the client `other_client`, and the controllers use `gateway`.
     """
     # No resync: a virtual week would spend most of its time on a thousand of them.
     controllers: list[Controller] = [
@@ -129,20 +131,20 @@ async def _work(
         ),
         # The user chooses the time, so every time is right.
         *(
-            ProviderController(gateway, clock, of, clock_trusted_from=_BEGIN, resync=None)
-            for of in PROVIDER_KINDS
+            ProviderController(gateway, clock, kind, clock_trusted_from=_BEGIN, resync=None)
+            for kind in PROVIDER_KINDS
         ),
     ]
-    lenders = (first.view for first, *_ in by_node(manifests.fleet.machines))
-    owners = {it.intent.node_name: owner_from_status(it, clock.now()) for it in lenders}
+    first_machines = (first.view for first, *_ in by_node(manifests.fleet.machines))
+    owners = {machine.intent.node_name: owner_from_status(machine, clock.now()) for machine in first_machines}
     async with asyncio.TaskGroup() as group:
         for controller in controllers:
             group.create_task(controller.run(no_election))
-        group.create_task(run_stand_ins(others, clock, delays, owners, here.server.real_agents))
+        group.create_task(run_stand_ins(other_client, clock, delays, owners, api_cluster.server.real_agents))
 
 
 @contextlib.contextmanager
-def _written(file: Path | None, text: str) -> Iterator[Path]:
+def _private_file(file: Path | None, text: str) -> Iterator[Path]:
     """Write the sandbox's kubeconfig to a new file that only this user can read; delete it at the end.
 
     If `file` is None, use a temporary one. An existing file is refused, so that no real kubeconfig is lost.

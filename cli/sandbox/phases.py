@@ -40,7 +40,7 @@ class Phases:
 
     def follow(self, store: ObjectStore) -> None:
         """Subscribe to the store, and record each phase change of its machines from now on."""
-        store.listen(self._changed)
+        store.listen(self._on_store_change)
 
     def hours_active(self, end: datetime) -> float:
         """Return the hours in phase Active until `end`, of all machines together."""
@@ -51,7 +51,7 @@ class Phases:
                     active += until - at
         return active / timedelta(hours=1)
 
-    def _changed(self, change: Revision) -> None:
+    def _on_store_change(self, change: Revision) -> None:
         """If a write to the sandbox's API server has changed a machine's phase, record and report that."""
         if change.resource != MACHINES or change.new is None:
             return

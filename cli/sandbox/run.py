@@ -34,7 +34,7 @@ from fivespot.core.tools.simulation.script.events import ScriptEvent
 _DAY: Final = timedelta(days=1)
 _SPEED: Final = 600.0
 _TOLERANCE: Final = timedelta(seconds=10)
-_SHOWN: Final = 5
+_MAX_DEVIATIONS: Final = 5
 _DELAYS: Final = Delays()
 
 
@@ -66,10 +66,11 @@ def run(options: SandboxOptions, manifests: Manifests) -> int:
     clock = VirtualClock(options.start)
     on_terminal = sys.stdin.isatty() and sys.stdout.isatty()
     selector = IdleSelector(clock, options.speed or (_SPEED if on_terminal else None))
-    return run_loop(lambda: (_shown if on_terminal else _told)(options, manifests, clock, selector), selector)
+    run_mode = _run_with_live_table if on_terminal else _run_with_log
+    return run_loop(lambda: run_mode(options, manifests, clock, selector), selector)
 
 
-async def _shown(
+async def _run_with_live_table(
     options: SandboxOptions, manifests: Manifests, clock: VirtualClock, selector: IdleSelector
 ) -> int:
     """Run the sandbox with the live table, until the user quits or `options.length` has passed.
@@ -77,14 +78,14 @@ async def _shown(
     `selector` advances the simulated `clock`. Return the exit status, which is 0.
     """
     end = later(options.start, options.length) if options.length is not None else None
-    async with sandbox(clock, manifests, options.kubeconfig, _DELAYS) as here:
-        stop = _signalled()
-        screen = Screen(here, clock, selector, stop.set, _timezones(manifests.fleet))
-        await _until(
+    async with sandbox(clock, manifests, options.kubeconfig, _DELAYS) as running:
+        stop = _stop_on_signals()
+        screen = Screen(running, clock, selector, stop.set, _timezones(manifests.fleet))
+        await _run_until(
             clock,
             selector,
             end,
-            here,
+            running,
             stop.wait(),
             screen.run(),
             play(options.script, screen.actions, clock, screen.report),
@@ -93,7 +94,7 @@ async def _shown(
     return 0
 
 
-async def _told(
+async def _run_with_log(
     options: SandboxOptions, manifests: Manifests, clock: VirtualClock, selector: IdleSelector
 ) -> int:
     """Run the sandbox for `options.length`, or a day, and print what happens. Return the exit status.
@@ -101,28 +102,28 @@ async def _told(
     This is the mode without a terminal. Without `--speed`, the phases are compared with a simulation of the
     same manifests, and the status is 1 if they differ. `selector` advances the simulated `clock`.
     """
-    begun = time.monotonic()
+    started_at = time.monotonic()
     end = later(options.start, options.length or _DAY)
     expected = simulate(manifests.fleet, start=options.start, end=end, delays=_DELAYS, script=options.script)
     story = Story(_timezones(manifests.fleet))
     phases = Phases(clock.now, story.add)
-    async with sandbox(clock, manifests, options.kubeconfig, _DELAYS) as here:
-        _introduce(here, options)
-        phases.follow(here.cluster.server.world.store)
-        stop = _signalled()
+    async with sandbox(clock, manifests, options.kubeconfig, _DELAYS) as running:
+        _print_introduction(running, options)
+        phases.follow(running.cluster.server.world.store)
+        stop = _stop_on_signals()
         playing = play(
-            options.script, Actions(here.gateway, clock), clock, lambda text: story.tell(clock.now(), text)
+            options.script, Actions(running.gateway, clock), clock, lambda text: story.tell(clock.now(), text)
         )
-        await _until(clock, selector, end, here, stop.wait(), story.run(clock), playing)
+        await _run_until(clock, selector, end, running, stop.wait(), story.run(clock), playing)
     story.end()
     if stop.is_set():
         raise KeyboardInterrupt
-    click.echo(_totals(expected, phases, time.monotonic() - begun))
+    click.echo(_totals(expected, phases, time.monotonic() - started_at))
     # With --speed, a user has time to change objects, so a deviation is no failure.
-    return _judge(expected, phases) if options.speed is None else 0
+    return _report_deviations(expected, phases) if options.speed is None else 0
 
 
-def _introduce(here: Sandbox, options: SandboxOptions) -> None:
+def _print_introduction(running: Sandbox, options: SandboxOptions) -> None:
     """Print the first lines of a sandbox: what is simulated, and which objects were added or skipped.
 
     With `--speed` or `--write-kubeconfig`, also print the kubectl command that watches the machines.
@@ -130,17 +131,17 @@ def _introduce(here: Sandbox, options: SandboxOptions) -> None:
     click.echo(
         "5-Spot's controllers run on a cluster in this process. Cluster API and the hosts are simulated."
     )
-    if here.created:
-        click.echo(f"Created what the manifests lack: {names_by_kind(here.created)}")
-    if here.skipped:
-        click.echo(f"The sandbox does not have these kinds, and skipped: {names_by_kind(here.skipped)}")
+    if running.created:
+        click.echo(f"Created what the manifests lack: {names_by_kind(running.created)}")
+    if running.skipped:
+        click.echo(f"The sandbox does not have these kinds, and skipped: {names_by_kind(running.skipped)}")
     if options.speed is not None or options.kubeconfig is not None:
-        click.echo(f"In another terminal: kubectl --kubeconfig {here.kubeconfig} get sm -A -w")
+        click.echo(f"In another terminal: kubectl --kubeconfig {running.kubeconfig} get sm -A -w")
     click.echo()
     sys.stdout.flush()
 
 
-def _signalled() -> asyncio.Event:
+def _stop_on_signals() -> asyncio.Event:
     """Return an event that SIGINT (Ctrl-C), SIGTERM and SIGHUP (a closed terminal) set."""
     stop = asyncio.Event()
     loop = asyncio.get_running_loop()
@@ -149,20 +150,24 @@ def _signalled() -> asyncio.Event:
     return stop
 
 
-async def _until(
-    clock: VirtualClock, selector: IdleSelector, end: datetime | None, here: Sandbox, *work: Awaitable[object]
+async def _run_until(
+    clock: VirtualClock,
+    selector: IdleSelector,
+    end: datetime | None,
+    running: Sandbox,
+    *work: Awaitable[object],
 ) -> None:
     """Run the awaitables of `work` until one of them ends, or the clock reaches `end`; cancel the rest.
 
-    If one of them or a controller has failed, raise its error. `here` is the running sandbox. At the end,
+    If one of them or a controller has failed, raise its error. `running` is the running sandbox. At the end,
     `selector` lets the simulated clock jump from deadline to deadline, so that the controllers can stop at
     once.
     """
-    tasks: list[asyncio.Future[Any]] = [
-        asyncio.ensure_future(part) for part in (*work, *([clock.sleep_until(end)] if end else []))
-    ]
+    tasks: list[asyncio.Future[Any]] = [asyncio.ensure_future(part) for part in work]
+    if end:
+        tasks.append(asyncio.ensure_future(clock.sleep_until(end)))
     try:
-        done, _ = await asyncio.wait([*tasks, here.failed], return_when=asyncio.FIRST_COMPLETED)
+        done, _ = await asyncio.wait([*tasks, running.failed], return_when=asyncio.FIRST_COMPLETED)
     finally:
         for task in tasks:
             task.cancel()
@@ -193,7 +198,7 @@ def _totals(expected: Run, phases: Phases, seconds: float) -> str:
     )
 
 
-def _judge(expected: Run, phases: Phases) -> int:
+def _report_deviations(expected: Run, phases: Phases) -> int:
     """Print the machines that did not do what their schedules say. Return the exit status.
 
     `phases` has what the real controllers did in the sandbox, and `expected` is the simulation of the same
@@ -204,8 +209,8 @@ def _judge(expected: Run, phases: Phases) -> int:
     if not deviating:
         click.echo("Every machine did what its schedule says.")
         return 0
-    for deviation in deviating[:_SHOWN]:
+    for deviation in deviating[:_MAX_DEVIATIONS]:
         click.echo(str(deviation), err=True)
-    if len(deviating) > _SHOWN:
-        click.echo(f"and {counted(len(deviating) - _SHOWN, 'more machine')}", err=True)
+    if len(deviating) > _MAX_DEVIATIONS:
+        click.echo(f"and {counted(len(deviating) - _MAX_DEVIATIONS, 'more machine')}", err=True)
     return 1

@@ -32,7 +32,7 @@ class Screen:
     """Shows the live table of a sandbox, and handles key presses.
 
     Args:
-        here: the sandbox.
+        sandbox: the running sandbox.
         clock: its clock.
         selector: advances the clock at some speed.
         quit_: called when the user quits.
@@ -41,13 +41,13 @@ class Screen:
 
     def __init__(
         self,
-        here: Sandbox,
+        sandbox: Sandbox,
         clock: VirtualClock,
         selector: IdleSelector,
         quit_: Callable[[], None],
         timezones: Mapping[str, str],
     ) -> None:
-        """Prepare the live table of the sandbox `here`, and bind keyboard keys to actions on a machine.
+        """Prepare the live table of the sandbox, and bind keyboard keys to actions on a machine.
 
         `selector` sets the speed of the simulated `clock`. `quit_` is called when the user presses q.
         `timezones` has the zone of each machine, by `namespace/name`.
@@ -56,11 +56,11 @@ class Screen:
         self._selector = selector
         self._quit = quit_
         self._speed = selector.speed or 1.0
-        self._store = here.cluster.server.world.store
-        self._view = View(self._store, here.kubeconfig, self._speed, timezones)
-        self.actions = Actions(here.gateway, clock)
-        self._doing: set[asyncio.Task[None]] = set()
-        self._on_machine: dict[bytes, Callable[[Key], Awaitable[str]]] = {
+        self._store = sandbox.cluster.server.world.store
+        self._view = View(self._store, sandbox.kubeconfig, self._speed, timezones)
+        self.actions = Actions(sandbox.gateway, clock)
+        self._action_tasks: set[asyncio.Task[None]] = set()
+        self._action_by_key: dict[bytes, Callable[[Key], Awaitable[str]]] = {
             b"j": self.actions.start_program,
             b"r": self.actions.release,
             b"k": self.actions.switch,
@@ -70,10 +70,10 @@ class Screen:
     async def run(self) -> None:
         """Redraw the live table, with Events and warnings below it, and handle keys, until cancelled."""
         screen = console()
-        quiet = self._store.listen(self._changed)
+        unsubscribe = self._store.listen(self._on_store_change)
         with (
-            _warnings(self.report),
-            _single_keys(self._pressed),
+            _redirected_warnings(self.report),
+            _single_keys(self._on_key),
             Live(console=screen, screen=True, auto_refresh=False) as live,
         ):
             try:
@@ -81,25 +81,21 @@ class Screen:
                     live.update(self._view.render(self._clock.now(), *screen.size), refresh=True)
                     await asyncio.sleep(_FRAME_SECONDS)
             finally:
-                quiet()
+                unsubscribe()
 
     def report(self, text: str) -> None:
         """Add a line below the table."""
         self._view.told.append(f"{self._clock.now():%H:%M}  {text}")
 
-    def _changed(self, change: Revision) -> None:
+    def _on_store_change(self, change: Revision) -> None:
         """If the changed object is an Event, show it below the table."""
         if change.resource == EVENTS and change.new is not None:
             regarding = change.new.get("regarding") or {}
             note = change.new.get("note") or ""
             self.report(f"{regarding.get('name')} {change.new.get('reason')}: {note}")
 
-    def _pressed(self, key: bytes) -> None:
-        """Handle a key press: quit, select a row, pause, change the speed, or act on the selected machine.
-
-        An action sends API requests, so it runs as a task. `_doing` keeps that task from being garbage
-        collected.
-        """
+    def _on_key(self, key: bytes) -> None:
+        """Handle a key press: quit, select a row, pause, change the speed, or act on the selected machine."""
         if key == b"q":
             self._quit()
         elif key in (_UP, _DOWN):
@@ -107,20 +103,31 @@ class Screen:
         elif key == b" ":
             self._run_at(0.0 if self._view.speed else self._speed)
         elif key in (b"+", b"-"):
-            place = min(range(len(_SPEEDS)), key=lambda place: abs(_SPEEDS[place] - self._speed))
-            self._speed = _SPEEDS[max(0, min(place + (1 if key == b"+" else -1), len(_SPEEDS) - 1))]
-            self._run_at(self._speed)
-        elif (action := self._on_machine.get(key)) is not None and (machine := self._view.key()) is not None:
-            task = asyncio.ensure_future(self._do(action, machine))
-            self._doing.add(task)
-            task.add_done_callback(self._doing.discard)
+            self._step_speed(1 if key == b"+" else -1)
+        elif key in self._action_by_key:
+            self._start_action(self._action_by_key[key])
+
+    def _step_speed(self, steps: int) -> None:
+        nearest = min(range(len(_SPEEDS)), key=lambda index: abs(_SPEEDS[index] - self._speed))
+        self._speed = _SPEEDS[max(0, min(nearest + steps, len(_SPEEDS) - 1))]
+        self._run_at(self._speed)
+
+    def _start_action(self, action: Callable[[Key], Awaitable[str]]) -> None:
+        """Run the action on the selected machine, if there is one. It sends API requests, so it is a task."""
+        machine = self._view.key()
+        if machine is None:
+            return
+        task = asyncio.ensure_future(self._run_action(action, machine))
+        # The reference keeps the task from being garbage collected.
+        self._action_tasks.add(task)
+        task.add_done_callback(self._action_tasks.discard)
 
     def _run_at(self, speed: float) -> None:
         """Run the simulated clock at `speed` times real time, and show that in the heading. 0 pauses it."""
         self._view.speed = speed
         self._selector.set_speed(speed)
 
-    async def _do(self, action: Callable[[Key], Awaitable[str]], machine: Key) -> None:
+    async def _run_action(self, action: Callable[[Key], Awaitable[str]], machine: Key) -> None:
         """Run the action of a key press on a machine, and show its result or its error below the table."""
         try:
             self.report(await action(machine))
@@ -153,12 +160,12 @@ def _single_keys(pressed: Callable[[bytes], None]) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _warnings(tell: Callable[[str], None]) -> Iterator[None]:
-    """During the block, pass logged warnings to `tell`. On standard error, they would destroy the table."""
+def _redirected_warnings(on_warning: Callable[[str], None]) -> Iterator[None]:
+    """During the block, redirect logged warnings. On standard error, they would destroy the table."""
 
     class Handler(logging.Handler):
         def emit(self, record: logging.LogRecord) -> None:
-            tell(record.getMessage())
+            on_warning(record.getMessage())
 
     handler = Handler(logging.WARNING)
     logging.getLogger().addHandler(handler)

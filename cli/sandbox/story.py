@@ -16,7 +16,7 @@ from fivespot.core.text import counted, listed
 from fivespot.core.tools.remarks import grouped, statements
 from fivespot.core.zones import zone
 
-_LINES: Final = 28
+_MAX_LINES: Final = 28
 """Lines of changes at most, so that the whole output fits on a screen."""
 _SAME_TIME: Final = timedelta(seconds=1)
 
@@ -39,15 +39,15 @@ class Story:
     """
 
     timezones: Mapping[str, str]
-    _news: asyncio.Event = attrs.field(factory=asyncio.Event)
-    _together: list[PhaseChange] = attrs.field(factory=list)
-    _printed: int = 0
-    _left: int = 0
+    _has_changes: asyncio.Event = attrs.field(factory=asyncio.Event)
+    _queued: list[PhaseChange] = attrs.field(factory=list)
+    _printed_lines: int = 0
+    _omitted_changes: int = 0
 
     def add(self, change: PhaseChange) -> None:
         """Queue a machine's phase change. `run` prints it together with the others of the same instant."""
-        self._together.append(change)
-        self._news.set()
+        self._queued.append(change)
+        self._has_changes.set()
 
     async def run(self, clock: Clock) -> None:
         """Print the collected changes after the clock has advanced by a second, until cancelled.
@@ -55,10 +55,10 @@ class Story:
         Changes of the same instant are thus printed together.
         """
         while True:
-            await self._news.wait()
-            self._news.clear()
+            await self._has_changes.wait()
+            self._has_changes.clear()
             await clock.sleep_until(later(clock.now(), _SAME_TIME))
-            self._print()
+            self._print_queued()
 
     def tell(self, at: datetime, text: str) -> None:
         """Print a line for an outside event, such as a scripted reclaim."""
@@ -66,28 +66,29 @@ class Story:
 
     def end(self) -> None:
         """Print the remaining changes, and the number of those that the limit of lines has left out."""
-        self._print()
-        if self._left:
-            click.echo(f"  and {counted(self._left, 'more change')}")
+        self._print_queued()
+        if self._omitted_changes:
+            click.echo(f"  and {counted(self._omitted_changes, 'more change')}")
 
-    def _print(self) -> None:
+    def _print_queued(self) -> None:
         """Print the queued phase changes; machines with the same time zone, phase and cause share a line.
 
-        After `_LINES` lines, only count the changes, so that the output fits on a screen.
+        After `_MAX_LINES` lines, only count the changes, so that the output fits on a screen.
         """
         groups = grouped(
-            self._together, lambda it: (self.timezones.get(it.machine, "UTC"), it.phase, it.reason)
+            self._queued,
+            lambda queued: (self.timezones.get(queued.machine, "UTC"), queued.phase, queued.reason),
         )
-        self._together.clear()
+        self._queued.clear()
         width = max(map(len, self.timezones.values()), default=0)
         for (timezone, phase, reason), changes in groups.items():
             at = changes[0].at
             local = f"{at.astimezone(zone(timezone)):%a %H:%M} {timezone:{width}}"
             start = f"  {format_instant(at.replace(microsecond=0))}  {local}  {phase.value:15}"
             for statement in statements([change.remark for change in changes], reason):
-                if self._printed == _LINES:
-                    self._left += len(statement.remarks)
+                if self._printed_lines == _MAX_LINES:
+                    self._omitted_changes += len(statement.remarks)
                 else:
-                    self._printed += 1
+                    self._printed_lines += 1
                     click.echo(f"{start}  {listed(set(statement.machines))}: {statement.text}")
         sys.stdout.flush()

@@ -37,10 +37,10 @@ _COLOURS: Final = {
     Phase.ERROR: "red",
 }
 _MINUTE: Final = timedelta(minutes=1)
-_TOLD: Final = 8
+_MAX_EVENT_ROWS: Final = 8
 _WIDE: Final = 110
 """The least width of a terminal, in columns, at which the table shows time zones."""
-_FRAME: Final = 8
+_FRAME_ROWS: Final = 8
 """The number of lines on the screen that show neither a machine nor an Event."""
 
 
@@ -78,7 +78,7 @@ class View:
     speed: float
     timezones: Mapping[str, str]
     selected: int = 0
-    told: deque[str] = attrs.field(factory=lambda: deque(maxlen=_TOLD))
+    told: deque[str] = attrs.field(factory=lambda: deque(maxlen=_MAX_EVENT_ROWS))
 
     def machines(self) -> list[tuple[Key, Object]]:
         """Return the machines in the order of the table."""
@@ -101,26 +101,23 @@ class View:
         """
         machines = self.machines()
         self.selected = min(self.selected, max(0, len(machines) - 1))
-        lines = max(_TOLD // 2, min(_TOLD, height - _FRAME - len(machines)))
-        space = max(1, height - _FRAME - lines)
-        first = max(0, min(self.selected - space // 2, len(machines) - space))
+        event_rows = max(_MAX_EVENT_ROWS // 2, min(_MAX_EVENT_ROWS, height - _FRAME_ROWS - len(machines)))
+        machine_rows = max(1, height - _FRAME_ROWS - event_rows)
+        first = max(0, min(self.selected - machine_rows // 2, len(machines) - machine_rows))
         rate = "paused" if not self.speed else f"{self.speed:g} times as fast as real time"
-        shown = f"{now:%a} {format_instant(now.replace(microsecond=0))}"
-        rows = machines[first : first + space]
+        clock_text = f"{now:%a} {format_instant(now.replace(microsecond=0))}"
+        rows = machines[first : first + machine_rows]
         visible = f"; rows {first + 1}-{first + len(rows)}" if len(rows) < len(machines) else ""
-        told = [*[""] * lines, *self.told][-lines:]
+        event_lines = [*[""] * event_rows, *self.told][-event_rows:]
         return Group(
-            Text.assemble(("5-Spot sandbox  ", "bold"), (shown, "bold cyan"), f"  {rate}"),
+            Text.assemble(("5-Spot sandbox  ", "bold"), (clock_text, "bold cyan"), f"  {rate}"),
             _Shortened(_summary_line(machines, visible)),
-            self._table(rows, first, now, width, _names([key for key, _ in machines], width // 3)),
+            self._table(rows, first, now, width, _display_names([key for key, _ in machines], width // 3)),
             "",
-            *(_Shortened(Text(one_line(line), style="dim")) for line in told),
+            *(_Shortened(Text(one_line(line), style="dim")) for line in event_lines),
             "",
             Text(f"kubectl --kubeconfig {self.kubeconfig} get sm -A -w", style="cyan"),
-            *(
-                Text.assemble(*(text for name, does in keys for text in ((name, "bold"), f" {does}  ")))
-                for keys in _KEYS
-            ),
+            *map(_key_help, _KEYS),
         )
 
     def _table(
@@ -148,13 +145,13 @@ class View:
             table.add_row(
                 names[key],
                 Text(phase or "", style=_COLOURS.get(Phase(phase), "") if phase else ""),
-                _Shortened(_why(item)),
-                self._next(item, now, wide=width >= _WIDE),
+                _Shortened(_why_cell(item)),
+                self._next_change_cell(item, now, wide=width >= _WIDE),
                 style="reverse" if place == self.selected else "",
             )
         return table
 
-    def _next(self, item: Object, now: datetime, *, wide: bool) -> str:
+    def _next_change_cell(self, item: Object, now: datetime, *, wide: bool) -> str:
         """Return the cell NEXT CHANGE of the machine `item`: how soon the answer of its provider changes.
 
         If the terminal is `wide`, add the local time in the provider's zone. Empty if no change is announced.
@@ -164,34 +161,43 @@ class View:
         schedule = item["spec"]["schedule"]
         instant = parse_instant(at)
         kind = kind_of(schedule["apiVersion"], schedule["kind"])
-        home = item["metadata"]["namespace"]
-        provider = self.store.get(f"{kind.plural}.{kind.group}", (home, schedule["name"])) if kind else None
-        fallback = self.timezones.get(f"{home}/{item['metadata']['name']}", "UTC")
+        namespace = item["metadata"]["namespace"]
+        provider = (
+            self.store.get(f"{kind.plural}.{kind.group}", (namespace, schedule["name"])) if kind else None
+        )
+        fallback = self.timezones.get(f"{namespace}/{item['metadata']['name']}", "UTC")
         timezone = part(provider, "status").get("effectiveTimezone") or fallback
         local = f"{instant.astimezone(zone(timezone)):%a %H:%M} {timezone}"
         # Seconds would change too fast to read.
-        left = timedelta(minutes=(instant - now) // _MINUTE)
-        soon = f"in {span(left)}" if left > timedelta() else "now"
+        time_left = timedelta(minutes=(instant - now) // _MINUTE)
+        soon = f"in {span(time_left)}" if time_left > timedelta() else "now"
         return f"{soon}, {local}" if wide else soon
 
 
-def _names(keys: Sequence[Key], room: int) -> dict[Key, str]:
+def _key_help(keys: Sequence[tuple[str, str]]) -> Text:
+    parts: list[str | tuple[str, str]] = []
+    for name, effect in keys:
+        parts += [(name, "bold"), f" {effect}  "]
+    return Text.assemble(*parts)
+
+
+def _display_names(keys: Sequence[Key], room: int) -> dict[Key, str]:
     """Return the name to show for each machine, in at most `room` characters.
 
     A longer name loses its beginning, because names differ at their ends.
     """
-    several = len({namespace for namespace, _ in keys}) > 1
-    whole = {key: "/".join(key) if several else key[1] for key in keys}
-    return {key: name if len(name) <= room else f"…{name[1 - room :]}" for key, name in whole.items()}
+    has_several_namespaces = len({namespace for namespace, _ in keys}) > 1
+    full_names = {key: "/".join(key) if has_several_namespaces else key[1] for key in keys}
+    return {key: name if len(name) <= room else f"…{name[1 - room :]}" for key, name in full_names.items()}
 
 
 def _provider_fault(item: Object) -> str:
     """Return the reason why the provider of a machine cannot be read; empty if it can."""
-    found = condition_in(part(item, "status"), SPOT_SCHEDULE_RESOLVED)
-    return str(found["reason"]) if found.get("status") == "False" else ""
+    resolved = condition_in(part(item, "status"), SPOT_SCHEDULE_RESOLVED)
+    return str(resolved["reason"]) if resolved.get("status") == "False" else ""
 
 
-def _why(item: Object) -> Text:
+def _why_cell(item: Object) -> Text:
     """Return the cell WHY: the status message of a machine, after the fault of its provider, if any."""
     message = one_line(part(item, "status").get("message") or "")
     schedule = item["spec"]["schedule"]

@@ -8,7 +8,7 @@ import click
 
 from fivespot.cli.output import yaml_text
 
-_HOLE: Final = "ENTRIES-OF-MACHINES"
+_PLACEHOLDER: Final = "ENTRIES-OF-MACHINES"
 
 
 def entry_text(value: Any, output: str) -> str:
@@ -29,13 +29,13 @@ def echo_with_machines(value: Mapping[str, Any], entries: Iterable[str], output:
     """
     entries = iter(entries)
     first = next(entries, "")
-    frame = {**value, "machines": [_HOLE] if first else []}
+    frame = {**value, "machines": [_PLACEHOLDER] if first else []}
     text = (
         yaml_text(frame, bulk=True)
         if output == "yaml"
         else f"{json.dumps(frame, indent=2, ensure_ascii=False)}\n"
     )
-    head, _, tail = text.partition(entry_text(_HOLE, output))
+    head, _, tail = text.partition(entry_text(_PLACEHOLDER, output))
     click.echo(head + first, nl=False)
     for entry in entries:
         click.echo(entry if output == "yaml" else f",\n    {entry}", nl=False)

@@ -3,6 +3,7 @@
 import functools
 from collections.abc import Callable, Iterator
 from datetime import datetime, timedelta, tzinfo
+from typing import NamedTuple
 
 import attrs
 import click
@@ -22,17 +23,17 @@ def print_run(run: Run, output: str, display_tz: str | None) -> None:
     """Print a simulation as `table`, `json` or `yaml`: each machine with its phase changes."""
     if output != "table":
         frame = as_json(attrs.evolve(run, machines=()))
-        entries = _texts(run, lambda story: entry_text(story_as_json(story), output))
+        entries = _machine_texts(run, lambda story: entry_text(story_as_json(story), output))
         echo_with_machines(frame, entries, output)
         return
     zones = {(story.kind, story.namespace, story.name): story.timezone for story in run.providers}
 
     def table(story: MachineStory) -> str:
         """Return the text of one machine's simulated history, with the time zone of its provider."""
-        known = zones.get(story.provider) if story.provider else None
-        return "\n".join(_story_as_lines(story, run.end, known, display_tz))
+        provider_zone = zones.get(story.provider) if story.provider else None
+        return "\n".join(_story_as_lines(story, run.end, provider_zone, display_tz))
 
-    for text in _texts(run, table):
+    for text in _machine_texts(run, table):
         click.echo(text)
     click.echo("\n".join(_summary(run, display_tz)))
 
@@ -48,13 +49,13 @@ def remarks_of(run: Run, display_tz: str | None) -> Iterator[str]:
         yield warning(f"{text} has no effect: {event.ignored}") if event.ignored else f"script:  {text}"
 
 
-def _texts(run: Run, render: Callable[[MachineStory], str]) -> Iterator[str]:
+def _machine_texts(run: Run, render: Callable[[MachineStory], str]) -> Iterator[str]:
     """Yield the text of each machine.
 
     `render` runs only once for each group of equal machines, with placeholders that are then replaced by each
     machine's names.
     """
-    for story, text in once_per_group(run.machines, run.groups, lambda it: render(it.representative)):
+    for story, text in once_per_group(run.machines, run.groups, lambda group: render(group.representative)):
         # YAML has a placeholder in quotes, so names such as `007` and `no` stay text.
         yield story.with_names(text)
 
@@ -87,37 +88,38 @@ def _story_as_lines(
     notice is the time before a removal in which the Node takes no new pods. `timezone` is the provider's;
     None if the manifests lack the provider.
     """
-    named = f"{story.provider[0]}/{story.provider[2]}" if story.provider else "no provider"
-    where = f"({timezone})" if timezone is not None else "(not among the documents)"
+    provider_label = f"{story.provider[0]}/{story.provider[2]}" if story.provider else "no provider"
+    zone_label = f"({timezone})" if timezone is not None else "(not among the documents)"
     local = zone(display_tz or timezone or "UTC")
-    changes = story.changes
-    ends = [*(change.at for change in changes[1:]), end]
-    rows = [
-        (
-            change.at,
-            change.after.value if change.after is not None else "gone",
-            span(until - change.at) + ("+" if until is end else ""),
-            short_cause(change, named),
-        )
-        for change, until in zip(changes, ends, strict=True)
-    ]
-    rows += [
-        (
-            notice.at,
-            "(notice)",
-            span(max(notice.leaves_at - notice.at, timedelta())),
-            "the Node takes no new pods",
-        )
-        for notice in story.notices
-    ]
-    rows.sort(key=lambda row: row[0])
-    table = [(*_times(at, local), *cells) for at, *cells in rows]
+    rows = sorted([*_phase_rows(story, end, provider_label), *_notice_rows(story)], key=lambda row: row.at)
+    table = [(*_times(row.at, local), row.phase, row.length, row.why) for row in rows]
     up = f"{hours(story.hours_active)} up, {counted(story.transitions, 'change')}"
     return [
-        f"{story.key}  {named} {where}  {up}",
+        f"{story.key}  {provider_label} {zone_label}  {up}",
         *columns([("UTC", f"LOCAL ({local.key})", "PHASE", "FOR", "WHY"), *table], indent="  "),
         "",
     ]
+
+
+class _Row(NamedTuple):
+    at: datetime
+    phase: str
+    length: str
+    why: str
+
+
+def _phase_rows(story: MachineStory, end: datetime, provider: str) -> Iterator[_Row]:
+    ends = [*(change.at for change in story.changes[1:]), end]
+    for change, until in zip(story.changes, ends, strict=True):
+        phase = change.after.value if change.after is not None else "gone"
+        length = span(until - change.at) + ("+" if until is end else "")
+        yield _Row(change.at, phase, length, short_cause(change, provider))
+
+
+def _notice_rows(story: MachineStory) -> Iterator[_Row]:
+    for notice in story.notices:
+        length = span(max(notice.leaves_at - notice.at, timedelta()))
+        yield _Row(notice.at, "(notice)", length, "the Node takes no new pods")
 
 
 @functools.lru_cache(maxsize=4096)
@@ -132,7 +134,7 @@ def _answers_as_lines(story: ProviderStory, display_tz: str | None) -> list[str]
     rows = [
         (
             *_times(interval.start, local),
-            _SAYS[interval.active],
+            _VERDICT_NAMES[interval.active],
             span(interval.end - interval.start),
         )
         for interval in story.intervals
@@ -144,4 +146,4 @@ def _answers_as_lines(story: ProviderStory, display_tz: str | None) -> list[str]
     ]
 
 
-_SAYS = {True: "Active", False: "Inactive", None: "Unresolved"}
+_VERDICT_NAMES = {True: "Active", False: "Inactive", None: "Unresolved"}

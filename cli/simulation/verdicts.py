@@ -21,15 +21,15 @@ def print_verdicts(
         value = {
             "at": format_instant(at),
             "machines": [],
-            "providers": [_provider_as_json(found) for found in providers],
+            "providers": [_provider_as_json(each) for each in providers],
         }
-        echo_with_machines(value, (entry_text(_machine_as_json(found), output) for found in machines), output)
+        echo_with_machines(value, (entry_text(_machine_as_json(each), output) for each in machines), output)
         return
     lines: list[str] = []
     if machines:
-        lines += [*columns([_MACHINES, *(_machine_row(found, display_tz) for found in machines)]), ""]
+        lines += [*columns([_MACHINES, *(_machine_row(each, display_tz) for each in machines)]), ""]
     if providers:
-        lines += [*columns([_PROVIDERS, *(_provider_row(found, display_tz) for found in providers)]), ""]
+        lines += [*columns([_PROVIDERS, *(_provider_row(each, display_tz) for each in providers)]), ""]
     click.echo("\n".join(lines[:-1]))
 
 
@@ -38,29 +38,29 @@ _MACHINES = ("MACHINE", "WANTED", "DECIDED BY", "VERDICT", *_UNTIL, "WHY")
 _PROVIDERS = ("PROVIDER", "KIND", "MACHINES", "DECIDED BY", "VERDICT", *_UNTIL, "WHY")
 
 
-def _machine_row(found: Explanation, display_tz: str | None) -> tuple[str, ...]:
+def _machine_row(explained: Explanation, display_tz: str | None) -> tuple[str, ...]:
     """Return a machine's row of `simulate --at`: whether it should be up, by which rule, how long and why."""
     return (
-        found.machine,
-        "up" if found.target.up else "down",
-        found.target.decider.value,
-        verdict_text(found),
-        *_until(found.until, display_tz or found.timezone),
-        found.target.why,
+        explained.machine,
+        "up" if explained.target.up else "down",
+        explained.target.decider.value,
+        verdict_text(explained),
+        *_until(explained.until, display_tz or explained.timezone),
+        explained.target.why,
     )
 
 
-def _provider_row(found: Answer, display_tz: str | None) -> tuple[str, ...]:
+def _provider_row(answer: Answer, display_tz: str | None) -> tuple[str, ...]:
     """Return a provider's row of `simulate --at`: its answer, until when that lasts, and why."""
-    how = "according to its status" if found.decided_by == STORED else found.why
+    how = "according to its status" if answer.decided_by == STORED else answer.why
     return (
-        f"{found.namespace}/{found.name}",
-        found.kind,
-        str(found.machines),
-        found.decided_by,
-        verdict_text(found),
-        *_until(found.until, display_tz or found.timezone),
-        how if found.verdict.resolved else found.verdict.message,
+        f"{answer.namespace}/{answer.name}",
+        answer.kind,
+        str(answer.machines),
+        answer.decided_by,
+        verdict_text(answer),
+        *_until(answer.until, display_tz or answer.timezone),
+        how if answer.verdict.resolved else answer.verdict.message,
     )
 
 
@@ -69,38 +69,38 @@ def _until(at: datetime | None, timezone: str) -> tuple[str, str]:
     return (format_instant(at), clock(at, zone(timezone))) if at is not None else ("-", "-")
 
 
-def verdict_text(found: Explanation | Answer) -> str:
+def verdict_text(subject: Explanation | Answer) -> str:
     """Return the provider's answer in one word, with the reason if there is none."""
-    verdict = found.verdict
+    verdict = subject.verdict
     if verdict.active is None:
         return f"Unresolved({verdict.reason})"
     return "Active" if verdict.active else "Inactive"
 
 
-def _machine_as_json(found: Explanation) -> dict[str, Any]:
+def _machine_as_json(explained: Explanation) -> dict[str, Any]:
     """Return a machine's entry in the JSON or YAML of `simulate --at`."""
-    namespace, _, name = found.machine.partition("/")
+    namespace, _, name = explained.machine.partition("/")
     return {
         "namespace": namespace,
         "name": name,
-        "up": found.target.up,
-        "decidedBy": found.target.decider.value,
-        "verdict": verdict_text(found),
-        "until": instant_or_null(found.until),
-        "why": found.target.why,
+        "up": explained.target.up,
+        "decidedBy": explained.target.decider.value,
+        "verdict": verdict_text(explained),
+        "until": instant_or_null(explained.until),
+        "why": explained.target.why,
     }
 
 
-def _provider_as_json(found: Answer) -> dict[str, Any]:
+def _provider_as_json(answer: Answer) -> dict[str, Any]:
     """Return a provider's entry in the JSON or YAML of `simulate --at`."""
     return {
-        "kind": found.kind,
-        "namespace": found.namespace,
-        "name": found.name,
-        "active": found.verdict.active,
-        "decidedBy": found.decided_by,
-        "verdict": verdict_text(found),
-        "since": instant_or_null(found.since),
-        "until": instant_or_null(found.until),
-        "machines": found.machines,
+        "kind": answer.kind,
+        "namespace": answer.namespace,
+        "name": answer.name,
+        "active": answer.verdict.active,
+        "decidedBy": answer.decided_by,
+        "verdict": verdict_text(answer),
+        "since": instant_or_null(answer.since),
+        "until": instant_or_null(answer.until),
+        "machines": answer.machines,
     }

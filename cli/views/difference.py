@@ -17,88 +17,98 @@ from fivespot.core.tools.views.difference import ChangedDay, Difference
 from fivespot.core.zones import zone
 
 _HEADINGS: Final = ("Day", "Machines", "Gained", "Lost", "When")
-_FEW: Final = 2
+_TEXT_LIMIT: Final = 2
 """How many reasons of a section, and how many times of a day, the text output lists."""
 _LABELS: Final = 5
-_MANY: Final = 10
+_MARKDOWN_LIMIT: Final = 10
 """How many of them the markdown output lists. A comment on GitHub has at most 65,536 characters."""
 
 
-def as_text(found: Difference, *, warnings_first: bool = False) -> Iterator[Text]:
+def as_text(difference: Difference, *, warnings_first: bool = False) -> Iterator[Text]:
     """Yield the report as lines of text.
 
     The number of lines depends on the days and the edited fields, not on the number of machines.
 
     `warnings_first` is for a terminal. In a pipe, warnings come last, where scripts expect them.
     """
-    warnings = [Text(line, "yellow") for line in _warnings(found, _FEW, str)]
+    warnings = [Text(line, "yellow") for line in _warnings(difference, _TEXT_LIMIT, str)]
     if warnings_first:
         yield from warnings
-    for title, style, machines in _sections(found):
+    for title, style, machines in _sections(difference):
         yield Text(f"{title}:" if machines else f"{title}.", style)
-        yield from (Text(f"  {names}: {why}") for names, why in _by_reason(machines, _FEW))
-    if found.lost_protection:
-        yield Text(f"{_loss_title(found)}:", "bold red")
-        yield from (Text(f"  {line}") for line in loss_lines(found, str))
+        yield from (Text(f"  {names}: {why}") for names, why in _by_reason(machines, _TEXT_LIMIT))
+    if difference.lost_protection:
+        yield Text(f"{_loss_title(difference)}:", "bold red")
+        yield from (Text(f"  {line}") for line in loss_lines(difference, str))
     yield Text()
-    yield Text(_range(found))
-    yield Text(_hours(found), "bold")
-    if found.days:
+    yield Text(_range_text(difference))
+    yield Text(_hours_text(difference), "bold")
+    if difference.days:
         heading, *lines = columns(
-            [[*map(str.upper, _HEADINGS)], *(_row(day, _FEW) for day in found.days)], indent="  "
+            [[*map(str.upper, _HEADINGS)], *(_day_cells(day, _TEXT_LIMIT) for day in difference.days)],
+            indent="  ",
         )
         yield Text(heading, "dim")
         for line in map(Text, lines):
             line.highlight_regex(r" \+\S+", "green")
             line.highlight_regex(r" -\S+", "red")
             yield line
-    yield from map(Text, _remarks(found, _FEW, str))
+    yield from map(Text, _remarks(difference, _TEXT_LIMIT, str))
     if not warnings_first:
         yield from warnings
 
 
-def as_markdown(found: Difference) -> Iterator[str]:
+def as_markdown(difference: Difference) -> Iterator[str]:
     """Yield the report as lines of markdown.
 
     Text from users is put in code spans, where it is neither markup nor a mention.
     """
-    for title, _, machines in _sections(found):
+    for title, _, machines in _sections(difference):
         yield f"### {title}"
-        yield from (f"- {_code(names)}: {_code(why)}" for names, why in _by_reason(machines, _MANY))
-    if found.lost_protection:
-        yield f"### {_loss_title(found)}"
-        yield from (f"- {line}" for line in loss_lines(found, _code))
-    yield from ("", f"**{_hours(found)}**, {_range(found)}")
-    if found.days:
+        yield from (
+            f"- {_code_span(names)}: {_code_span(why)}"
+            for names, why in _by_reason(machines, _MARKDOWN_LIMIT)
+        )
+    if difference.lost_protection:
+        yield f"### {_loss_title(difference)}"
+        yield from (f"- {line}" for line in loss_lines(difference, _code_span))
+    yield from ("", f"**{_hours_text(difference)}**, {_range_text(difference)}")
+    if difference.days:
         yield ""
         for cells in (
             _HEADINGS,
             ("---", "--:", "--:", "--:", "---"),
-            *(_row(day, _MANY) for day in found.days),
+            *(_day_cells(day, _MARKDOWN_LIMIT) for day in difference.days),
         ):
             yield f"| {' | '.join(cells)} |"
-    if remarks := [f"- {line}" for line in (*_remarks(found, _MANY, _code), *_warnings(found, _MANY, _code))]:
+    if remarks := [
+        f"- {line}"
+        for line in (
+            *_remarks(difference, _MARKDOWN_LIMIT, _code_span),
+            *_warnings(difference, _MARKDOWN_LIMIT, _code_span),
+        )
+    ]:
         yield from ("", *remarks)
 
 
-def as_json(found: Difference) -> dict[str, Any]:
+def as_json(difference: Difference) -> dict[str, Any]:
     """Return the whole report as a JSON value. Unlike the text, it names all machines."""
     return {
-        "from": format_instant(found.start),
-        "to": format_instant(found.end),
-        "timezone": found.timezone,
-        "differs": found.differs,
-        "leaveNow": [{"machine": key, "why": why} for key, why in found.leaving.items()],
-        "joinNow": [{"machine": key, "why": why} for key, why in found.joining.items()],
-        "afterPause": [{"machine": key, "why": why} for key, why in found.after_pause.items()],
-        "possible": [{"machine": key, "why": why} for key, why in found.possible.items()],
-        "mayDrain": [{"machine": key, "why": why} for key, why in found.may_drain.items()],
-        "hoursBefore": round(found.hours_before, 4),
-        "hoursAfter": round(found.hours_after, 4),
-        **_gain_as_json(found),
+        "from": format_instant(difference.start),
+        "to": format_instant(difference.end),
+        "timezone": difference.timezone,
+        "differs": difference.differs,
+        "leaveNow": [{"machine": key, "why": why} for key, why in difference.leaving.items()],
+        "joinNow": [{"machine": key, "why": why} for key, why in difference.joining.items()],
+        "afterPause": [{"machine": key, "why": why} for key, why in difference.after_pause.items()],
+        "possible": [{"machine": key, "why": why} for key, why in difference.possible.items()],
+        "mayDrain": [{"machine": key, "why": why} for key, why in difference.may_drain.items()],
+        "hoursBefore": round(difference.hours_before, 4),
+        "hoursAfter": round(difference.hours_after, 4),
+        **_gain_as_json(difference),
         "days": [
             {"date": each.day.date.isoformat(), "machines": each.machines, **_gain_as_json(each)}
-            for each in found.days
+            for each in difference.days
         ],
         "groups": [
             {
@@ -106,31 +116,31 @@ def as_json(found: Difference) -> dict[str, Any]:
                 "gained": _spans_as_json(each.gained),
                 "lost": _spans_as_json(each.lost),
             }
-            for each in found.shifts
+            for each in difference.shifts
         ],
-        "added": found.added,
-        "removed": found.removed,
-        "edited": found.edited,
-        "labels": [{"machine": key, "change": text} for key, text in found.relabelled.items()],
-        "warnings": (*found.guesses, *found.warnings),
-        "addedSchedules": found.added_schedules,
-        "removedSchedules": found.removed_schedules,
+        "added": difference.added,
+        "removed": difference.removed,
+        "edited": difference.edited,
+        "labels": [{"machine": key, "change": text} for key, text in difference.relabelled.items()],
+        "warnings": (*difference.guesses, *difference.warnings),
+        "addedSchedules": difference.added_schedules,
+        "removedSchedules": difference.removed_schedules,
         "fields": [
-            {"object": " ".join(key), "field": it.field, "old": it.old, "new": it.new}
-            for key, edits in found.fields.items()
-            for it in edits
+            {"object": " ".join(key), "field": entry.field, "old": entry.old, "new": entry.new}
+            for key, edits in difference.fields.items()
+            for entry in edits
         ],
         "lostProtection": [
-            {"machine": key, "field": it.field, "why": it.why}
-            for key, losses in found.lost_protection.items()
-            for it in losses
+            {"machine": key, "field": entry.field, "why": entry.why}
+            for key, losses in difference.lost_protection.items()
+            for entry in losses
         ],
     }
 
 
-def _gain_as_json(found: Difference | ChangedDay) -> dict[str, float]:
+def _gain_as_json(difference: Difference | ChangedDay) -> dict[str, float]:
     """Return the JSON fields for the lent hours that a change of manifests adds and removes."""
-    return {"hoursGained": round(found.hours_gained, 4), "hoursLost": round(found.hours_lost, 4)}
+    return {"hoursGained": round(difference.hours_gained, 4), "hoursLost": round(difference.hours_lost, 4)}
 
 
 def _spans_as_json(spans: Sequence[Interval]) -> list[dict[str, str]]:
@@ -143,57 +153,61 @@ def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, s
     `machines` maps each machine to its reason. The largest groups come first. If there are too many, the last
     one has all the others, so that the report of a large fleet stays short.
     """
-    groups = grouped(machines, lambda key: machines[key])
-    found = sorted(groups.items(), key=lambda group: -len(group[1]))
-    if len(found) > limit:
-        others = [key for _, keys in found[limit - 1 :] for key in keys]
-        found[limit - 1 :] = [("other reasons; see -o json", others)]
-    for why, keys in found:
+    keys_by_reason = grouped(machines, lambda key: machines[key])
+    reasons = sorted(keys_by_reason, key=lambda why: -len(keys_by_reason[why]))
+    groups = [(why, keys_by_reason[why]) for why in reasons]
+    if len(groups) > limit:
+        others = [key for _, keys in groups[limit - 1 :] for key in keys]
+        groups[limit - 1 :] = [("other reasons; see -o json", others)]
+    for why, keys in groups:
         # Clean the whole text first, so that a cut always ends in `...`.
         yield name_ranges(keys, 3 * limit), one_line(one_line(why), 200)
 
 
-def _sections(found: Difference) -> Iterator[tuple[str, str, Mapping[str, str]]]:
+def _sections(difference: Difference) -> Iterator[tuple[str, str, Mapping[str, str]]]:
     """Yield title, terminal style and machines of each section that comes before the table of hours.
 
     The machines are a mapping from each name to its reason.
     """
-    for verb, machines, colour in (("leave", found.leaving, "red"), ("join", found.joining, "green")):
+    for verb, machines, colour in (
+        ("leave", difference.leaving, "red"),
+        ("join", difference.joining, "green"),
+    ):
         if machines:
             yield f"{counted(len(machines), 'machine')} would {verb} right now", f"bold {colour}", machines
-    if not found.leaving and not found.joining:
-        uncertain = found.possible or found.may_drain
+    if not difference.leaving and not difference.joining:
+        uncertain = difference.possible or difference.may_drain
         yield f"No machine {'is certain to' if uncertain else 'would'} leave or join right now", "bold", {}
     for machines, words in (
-        (found.may_drain, "may drain a Node that works now"),
-        (found.after_pause, "would follow the change only after a pause"),
-        (found.possible, "may change, depending on an answer that cannot be foreseen"),
+        (difference.may_drain, "may drain a Node that works now"),
+        (difference.after_pause, "would follow the change only after a pause"),
+        (difference.possible, "may change, depending on an answer that cannot be foreseen"),
     ):
         if machines:
             yield f"{counted(len(machines), 'machine')} {words}", "bold yellow", machines
 
 
-def _loss_title(found: Difference) -> str:
-    return f"{counted(len(found.lost_protection), 'machine')} would lose a protection of the owner"
+def _loss_title(difference: Difference) -> str:
+    return f"{counted(len(difference.lost_protection), 'machine')} would lose a protection of the owner"
 
 
-def _range(found: Difference) -> str:
+def _range_text(difference: Difference) -> str:
     """Return the report's time range, and whether its hours assume that the owners are away."""
-    start, end = (moment(at, found.timezone, year=True) for at in (found.start, found.end))
-    return f"{start} to {end} ({found.timezone}){if_away(found.awaits_owners)}"
+    start, end = (moment(at, difference.timezone, year=True) for at in (difference.start, difference.end))
+    return f"{start} to {end} ({difference.timezone}){if_away(difference.awaits_owners)}"
 
 
-def _hours(found: Difference) -> str:
+def _hours_text(difference: Difference) -> str:
     """Return the report's line on the lent machine-hours: how many the change gains and loses."""
-    if not found.days:
-        return f"Machine-hours: {amount(found.hours_after)}, and no day changes"
+    if not difference.days:
+        return f"Machine-hours: {amount(difference.hours_after)}, and no day changes"
     return (
-        f"Machine-hours: {amount(found.hours_gained)} gained, {amount(found.hours_lost)} lost "
-        f"({amount(found.hours_before)} before, {amount(found.hours_after)} after)"
+        f"Machine-hours: {amount(difference.hours_gained)} gained, {amount(difference.hours_lost)} lost "
+        f"({amount(difference.hours_before)} before, {amount(difference.hours_after)} after)"
     )
 
 
-def _row(changed: ChangedDay, limit: int) -> tuple[str, ...]:
+def _day_cells(changed: ChangedDay, limit: int) -> tuple[str, ...]:
     """Return a day's cells in the table of `5spot diff`: day, machines, hours gained, hours lost, and when.
 
     The last cell has at most `limit` local intervals, such as `+18:00..19:00` for gained time.
@@ -201,11 +215,10 @@ def _row(changed: ChangedDay, limit: int) -> tuple[str, ...]:
     day = changed.day
     local = zone(changed.day.timezone)
     spans = sorted([*((span, "+") for span in changed.gained), *((span, "-") for span in changed.lost)])
-    times = [
-        f"{sign}{start.astimezone(local):%H:%M}.."
-        + ("24:00" if end == day.end else f"{end.astimezone(local):%H:%M}")
-        for (start, end), sign in spans[:limit]
-    ]
+    times = []
+    for (start, end), sign in spans[:limit]:
+        until = "24:00" if end == day.end else f"{end.astimezone(local):%H:%M}"
+        times.append(f"{sign}{start.astimezone(local):%H:%M}..{until}")
     return (
         day_name(day.date),
         f"{changed.machines:,}",
@@ -215,38 +228,39 @@ def _row(changed: ChangedDay, limit: int) -> tuple[str, ...]:
     )
 
 
-def _remarks(found: Difference, limit: int, quoted: Quote) -> Iterator[str]:
+def _remarks(difference: Difference, limit: int, quoted: Quote) -> Iterator[str]:
     """Yield the lines on added, removed and edited objects, on edited fields, and on changed labels.
 
     `limit` shortens the lists of names. `quoted` escapes a user's text for the output format.
     """
     for title, names in (
-        ("Added", found.added),
-        ("Removed", found.removed),
-        ("Edited", found.edited),
-        ("Schedules added", found.added_schedules),
-        ("Schedules removed", found.removed_schedules),
+        ("Added", difference.added),
+        ("Removed", difference.removed),
+        ("Edited", difference.edited),
+        ("Schedules added", difference.added_schedules),
+        ("Schedules removed", difference.removed_schedules),
     ):
         if names:
             yield f"{title}: {quoted(one_line(name_ranges(names, limit)))}"
-    yield from field_lines(found, quoted)
-    for keys, change in _by_reason(found.relabelled, max(limit, _LABELS)):
+    yield from field_lines(difference, quoted)
+    for keys, change in _by_reason(difference.relabelled, max(limit, _LABELS)):
         yield f"Labels of {quoted(keys)}: {quoted(change)}"
 
 
-def _warnings(found: Difference, limit: int, quoted: Quote) -> Iterator[str]:
+def _warnings(difference: Difference, limit: int, quoted: Quote) -> Iterator[str]:
     """Yield the warnings of `5spot diff`: first those on guessed results of the apply, then `limit` others.
 
     If some are left out, a last line points to the JSON. `quoted` escapes a text for the output format.
     """
     yield from (
-        f"Warning: {quoted(one_line(text))}" for text in (*found.guesses[:_MANY], *found.warnings[:limit])
+        f"Warning: {quoted(one_line(text))}"
+        for text in (*difference.guesses[:_MARKDOWN_LIMIT], *difference.warnings[:limit])
     )
-    if len(found.warnings) > limit or len(found.guesses) > _MANY:
-        yield f"-o json has all {len(found.guesses) + len(found.warnings)} warnings"
+    if len(difference.warnings) > limit or len(difference.guesses) > _MARKDOWN_LIMIT:
+        yield f"-o json has all {len(difference.guesses) + len(difference.warnings)} warnings"
 
 
-def _code(text: str) -> str:
+def _code_span(text: str) -> str:
     """Return one line as a code span. Its fence is longer than any run of backticks in the text."""
     fence = "`" + max(re.findall("`+", text), key=len, default="")
     return f"{fence} {text} {fence}" if "`" in text else f"`{text}`"

@@ -19,7 +19,7 @@ Quote = Callable[[str], str]
 _LONGEST_VALUE: Final = 120
 _CONTEXT: Final = 20
 """How many characters are shown before the first difference of two long values."""
-_ROOM: Final = 16_000
+_MAX_CHARACTERS: Final = 16_000
 """The most characters in the list of edits, and in that of losses. A comment on GitHub has at most 65,536."""
 _INDEX: Final = re.compile(r"\[\d+\]")
 _JSON: Final = json.JSONEncoder(ensure_ascii=False)
@@ -33,31 +33,35 @@ class _Row(NamedTuple):
     text: str
 
 
-def loss_lines(found: Difference, quoted: Quote) -> list[str]:
+def loss_lines(difference: Difference, quoted: Quote) -> list[str]:
     """Return a line for each protection of an owner that the change removes or weakens.
 
     Machines with the same loss share a line. `quoted` escapes a user's text for the output format.
     """
-    rows = (_Row("", "", key, *it) for key, losses in found.lost_protection.items() for it in losses)
-    return _fitted(rows, (100, 10, 1), quoted)
+    rows = (
+        _Row(title="", kind="", name=key, field=loss.field, text=loss.why)
+        for key, losses in difference.lost_protection.items()
+        for loss in losses
+    )
+    return _lines_that_fit(rows, (100, 10, 1), quoted)
 
 
-def field_lines(found: Difference, quoted: Quote) -> list[str]:
+def field_lines(difference: Difference, quoted: Quote) -> list[str]:
     """Return a line for each edited field, except labels of machines: the lines `Labels of` report those.
 
     The lines are for `5spot diff`. `quoted` escapes a user's text for the output format.
     """
     rows = (
-        _Row("Field of ", kind, name, it.field, _old_and_new(it))
-        for (kind, name), edits in found.fields.items()
-        for it in edits
-        if not (kind == MACHINE_KIND and it.label)
+        _Row(title="Field of ", kind=kind, name=name, field=edit.field, text=_old_and_new(edit))
+        for (kind, name), edits in difference.fields.items()
+        for edit in edits
+        if not (kind == MACHINE_KIND and edit.label)
     )
-    return _fitted(rows, (10, 1), quoted)
+    return _lines_that_fit(rows, (10, 1), quoted)
 
 
-def _fitted(rows: Iterable[_Row], limits: Sequence[int], quoted: Quote) -> list[str]:
-    """Return the rows as lines of at most `_ROOM` characters in total.
+def _lines_that_fit(rows: Iterable[_Row], limits: Sequence[int], quoted: Quote) -> list[str]:
+    """Return the rows as lines of at most `_MAX_CHARACTERS` characters in total.
 
     Each of `limits` is tried in turn as the number of lines per field. Only if the last one does not fit
     either are whole fields left out.
@@ -65,23 +69,23 @@ def _fitted(rows: Iterable[_Row], limits: Sequence[int], quoted: Quote) -> list[
     The report of `5spot diff` must fit into a comment on GitHub. A row is one edit or lost protection of one
     object; equal rows of several objects share a line. `quoted` escapes a user's text.
     """
-    alike = grouped(rows, lambda it: (it.kind, it.field, it.text)).values()
-    fields = grouped(alike, lambda it: (it[0].kind, _INDEX.sub("[]", it[0].field)))
+    equal_rows = grouped(rows, lambda row: (row.kind, row.field, row.text)).values()
+    edits_by_field = grouped(equal_rows, lambda same: (same[0].kind, _INDEX.sub("[]", same[0].field)))
     for limit in limits:
         lines = list[str]()
-        left = len(fields)
-        for (_, field), groups in fields.items():
-            longer = [*lines, *_of_field(field, groups, limit, quoted)]
-            if sum(map(len, longer)) > _ROOM:
+        omitted_fields = len(edits_by_field)
+        for (_, field), groups in edits_by_field.items():
+            longer = [*lines, *_lines_of_field(field, groups, limit, quoted)]
+            if sum(map(len, longer)) > _MAX_CHARACTERS:
                 break
             lines = longer
-            left = left - 1
-        if not left:
+            omitted_fields = omitted_fields - 1
+        if not omitted_fields:
             return lines
-    return [*lines, f"and {counted(left, 'more field')}; see -o json"]
+    return [*lines, f"and {counted(omitted_fields, 'more field')}; see -o json"]
 
 
-def _of_field(field: str, groups: list[list[_Row]], limit: int, quoted: Quote) -> Iterator[str]:
+def _lines_of_field(field: str, groups: list[list[_Row]], limit: int, quoted: Quote) -> Iterator[str]:
     """Yield a line for each of the `limit` most frequent edits of a field, and one line for the rest.
 
     Each of `groups` is one edit, with a row for each object that has it. `quoted` escapes a user's text.
@@ -89,29 +93,32 @@ def _of_field(field: str, groups: list[list[_Row]], limit: int, quoted: Quote) -
 
     def line(rows: list[_Row], text: str) -> str:
         """Return the report's line for the objects of `rows`: their kind and names, then the edit `text`."""
-        names = one_line(f"{rows[0].kind} {name_ranges({it.name for it in rows}, 6)}")
+        names = one_line(f"{rows[0].kind} {name_ranges({row.name for row in rows}, 6)}")
         # `one_line` would hide an edit of blanks.
-        text = "".join(it if it.isprintable() else json.dumps(it)[1:-1] for it in text)
+        text = "".join(char if char.isprintable() else json.dumps(char)[1:-1] for char in text)
         return f"{rows[0].title}{quoted(names)}: {quoted(text)}"
 
     groups = sorted(groups, key=len, reverse=True)
     for rows in groups[:limit]:
         yield line(rows, f"{rows[0].field}: {rows[0].text}")
-    if others := [it for rows in groups[limit:] for it in rows]:
+    if others := [row for rows in groups[limit:] for row in rows]:
         yield line(others, f"{field}: {counted(len(others), 'more edit')}; see -o json")
 
 
 def _old_and_new(edit: Edit) -> str:
     """Return `old -> new`. Of long values, return the part that differs."""
-    old = _value(edit.old)
-    new = _value(edit.new)
+    old = _value_text(edit.old)
+    new = _value_text(edit.new)
     if max(len(old), len(new)) <= _LONGEST_VALUE:
         return f"{old} -> {new}"
     if isinstance(edit.old, list) and isinstance(edit.new, list) and set(edit.old) != set(edit.new):
-        both = set(edit.old) & set(edit.new)
-        old, new = (_value([it for it in each if it not in both]) for each in (edit.old, edit.new))
+        unchanged = set(edit.old) & set(edit.new)
+        old, new = (
+            _value_text([entry for entry in entries if entry not in unchanged])
+            for entries in (edit.old, edit.new)
+        )
         if max(len(old), len(new)) <= _LONGEST_VALUE:
-            return f"{old} -> {new} (and {counted(len(both), 'unchanged entry', 'unchanged entries')})"
+            return f"{old} -> {new} (and {counted(len(unchanged), 'unchanged entry', 'unchanged entries')})"
     start = max(0, len(commonprefix([old, new])) - _CONTEXT)  # noqa: RUF071 - these are no paths
     end = start + _LONGEST_VALUE
     return f"{_excerpt(old, start, end)} -> {_excerpt(new, start, end)} (cut; see -o json)"
@@ -124,10 +131,10 @@ def _excerpt(text: str, start: int, end: int) -> str:
     return before + text[start:end] + after
 
 
-def _value(value: object) -> str:
+def _value_text(value: object) -> str:
     """Return a field's value for the report, as JSON. The placeholder of a secret gets no quotes."""
     if value is None:
         return "(not set)"
     if isinstance(value, list):  # the encoder is fast only for a single text
-        return f"[{', '.join(map(_value, value))}]"
+        return f"[{', '.join(map(_value_text, value))}]"
     return HIDDEN if value == HIDDEN else _JSON.encode(value)

@@ -35,41 +35,22 @@ def as_lines(
     def instant(at: datetime) -> str:
         """Format a time in UTC and in local time, with its distance from the explained instant."""
         at = at.replace(microsecond=0)
-        away = at - explained.at
-        far = (
-            f"in {span(away)}" if at > explained.at else f"{span(-away)} ago" if at < explained.at else "now"
-        )
-        return f"{format_instant(at)} ({clock(at, local)}), {far}"
+        return f"{format_instant(at)} ({clock(at, local)}), {_distance(at, explained.at)}"
 
     yield f"{explained.machine} should be {'up' if explained.target.up else 'down'}: {explained.target.why}"
     yield ""
     tree = explained.tree
-    phase = explained.phase
-    waiting = explained.waiting
-    kept = explained.kept_until
     facts = [
         ("at", f"{format_instant(explained.at)} ({clock(explained.at, local)}, {local.key})"),
-        (
-            "phase",
-            "unknown: it has no status" if phase is None else f"{phase.value}, according to its status",
-        ),
-        ("node", explained.node),
-        ("", "" if explained.node_report == waiting else explained.node_report),
-        ("provider", _provider(explained)),
-        ("", tree.why if tree and explained.verdict.resolved and not tree.members else ""),
-        ("", f"since {instant(explained.since)}" if explained.since is not None else ""),
-        ("last answer", _last_answer(explained)),
-        ("next", _next(explained, instant(end) if (end := explained.decides_until) else None)),
-        ("owner", f"keeps the Node closed until {instant(kept)}" if kept and kept != end else ""),
-        ("controller", "" if waiting == explained.target.why else waiting or "has nothing to do"),
+        *_state_facts(explained, instant),
         *(("warning", text) for text in (*warnings, explained.agent_report)),
-        *_notice(explained.notice, instant),
-        *_removal(explained.stored.shutdown, instant),
-        *_reclaim(explained, instant),
-        *(("" if number else "node agent", text) for number, text in enumerate(_agent(explained))),
+        *_notice_facts(explained.notice, instant),
+        *_removal_facts(explained.stored.shutdown, instant),
+        *_reclaim_facts(explained, instant),
+        *(("" if number else "node agent", text) for number, text in enumerate(_agent_lines(explained))),
         ("last window", last_window),
     ]
-    yield from columns([fact for fact in facts if fact[1]], indent="  ")
+    yield from columns([(label, text) for label, text in facts if text], indent="  ")
     yield ""
     if tree is not None and tree.members:
         yield from (f"  {line}" for line in tree_as_lines(tree))
@@ -80,7 +61,42 @@ def as_lines(
     yield from columns(rows, indent="  ")
 
 
-def _agent(explained: Explanation) -> Iterator[str]:
+def _distance(at: datetime, now: datetime) -> str:
+    if at > now:
+        return f"in {span(at - now)}"
+    if at < now:
+        return f"{span(now - at)} ago"
+    return "now"
+
+
+def _state_facts(explained: Explanation, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
+    """Yield label and text of the lines on phase, Node, provider, next change, owner and controller.
+
+    `instant` formats a time. An empty label continues the line above.
+    """
+    if explained.phase is None:
+        yield "phase", "unknown: it has no status"
+    else:
+        yield "phase", f"{explained.phase.value}, according to its status"
+    yield "node", explained.node
+    if explained.node_report != explained.waiting:
+        yield "", explained.node_report
+    yield "provider", _provider_text(explained)
+    tree = explained.tree
+    if tree and explained.verdict.resolved and not tree.members:
+        yield "", tree.why
+    if explained.since is not None:
+        yield "", f"since {instant(explained.since)}"
+    yield "last answer", _last_answer(explained)
+    rule_end = explained.decides_until
+    yield "next", _next_change(explained, instant(rule_end) if rule_end else None)
+    if explained.kept_until and explained.kept_until != rule_end:
+        yield "owner", f"keeps the Node closed until {instant(explained.kept_until)}"
+    if explained.waiting != explained.target.why:
+        yield "controller", explained.waiting or "has nothing to do"
+
+
+def _agent_lines(explained: Explanation) -> Iterator[str]:
     """Yield a line for each program and each field of `spec.reclaim` that the node agent acts on."""
     yield from (f'"{program.entry}" {program.reason}' for program in explained.programs)
     yield from events_of(explained.triggers)
@@ -94,7 +110,7 @@ def _agent(explained: Explanation) -> Iterator[str]:
         yield "wakeUp: if the host sleeps, a timer of its own wakes it for the next loan"
 
 
-def _provider(explained: Explanation) -> str:
+def _provider_text(explained: Explanation) -> str:
     """Return the line `provider` of `5spot explain`: its verdict, and whether that is computed or stored.
 
     If the provider gives no answer, the line says why.
@@ -102,10 +118,12 @@ def _provider(explained: Explanation) -> str:
     verdict = explained.verdict
     if not explained.provider:
         return verdict.message
-    said = f"{explained.provider}: {verdict_text(explained)}"
+    answer_text = f"{explained.provider}: {verdict_text(explained)}"
     if not verdict.resolved:
-        return f"{said}: {verdict.message}"
-    return f"{said}, {'computed for this instant' if explained.computed else 'according to its status'}"
+        return f"{answer_text}: {verdict.message}"
+    return (
+        f"{answer_text}, {'computed for this instant' if explained.computed else 'according to its status'}"
+    )
 
 
 def _last_answer(explained: Explanation) -> str:
@@ -120,10 +138,10 @@ def _last_answer(explained: Explanation) -> str:
     return f"{answer}; it counts now" if explained.target.decider is Decider.HELD else answer
 
 
-def _next(explained: Explanation, instant: str | None) -> str:
+def _next_change(explained: Explanation, rule_end: str | None) -> str:
     """Return the line `next` of `5spot explain`: what will change the machine's target, and when.
 
-    `instant` is the formatted time until which the deciding rule applies; None if no end is known.
+    `rule_end` is the formatted time until which the deciding rule applies; None if no end is known.
     `Decider.HELD` means that the provider's last answer counts, because it is unreadable or unsteady now.
     """
     provider = explained.provider or "the provider"
@@ -134,7 +152,7 @@ def _next(explained: Explanation, instant: str | None) -> str:
         case Decider.KILL_SWITCH:
             return "when spec.killSwitch is set to false"
         case Decider.RECLAIM:
-            return _release(explained, instant)
+            return _ways_to_release(explained, rule_end)
         case Decider.DISABLED:
             return "when spec.enabled is set to true"
         case Decider.CLUSTER_DELETING:
@@ -142,14 +160,12 @@ def _next(explained: Explanation, instant: str | None) -> str:
         case Decider.OWNER:
             away = "when the node agent reports that the owner is away"
             away += "" if explained.agent_report else "; that needs no command"
-            return f"the owner's request ends {instant}" if instant else away
+            return f"the owner's request ends {rule_end}" if rule_end else away
         case Decider.OVERRIDE:
             removed = f"when the annotation {OVERRIDE} is removed"
-            return f"{provider} decides again {instant}" if instant else removed
+            return f"{provider} decides again {rule_end}" if rule_end else removed
         case Decider.PROVIDER:
-            up = "up" if explained.until == explained.decides_until else f"{provider} turns active"
-            change = f"{'down' if explained.target.up else up} {instant}"
-            return change if instant else f"unknown: {provider} announces no change"
+            return _next_by_provider(explained, provider, rule_end)
         case Decider.HELD:
             ends = "stops changing its answer" if explained.verdict.resolved else "can be read again"
             return f"when {provider} {ends}"
@@ -159,18 +175,28 @@ def _next(explained: Explanation, instant: str | None) -> str:
             assert_never(decider)
 
 
-def _release(explained: Explanation, instant: str | None) -> str:
+def _next_by_provider(explained: Explanation, provider: str, when: str | None) -> str:
+    if not when:
+        return f"unknown: {provider} announces no change"
+    if explained.target.up:
+        return f"down {when}"
+    if explained.until == explained.decides_until:
+        return f"up {when}"
+    return f"{provider} turns active {when}"
+
+
+def _ways_to_release(explained: Explanation, hold_end: str | None) -> str:
     """Return the ways in which the hold after a reclaim can end, such as by a time or a command.
 
-    `instant` is the formatted time at which the hold ends by itself; None if no such time is known.
+    `hold_end` is the formatted time at which the hold ends by itself; None if no such time is known.
     """
     namespace, _, name = explained.machine.partition("/")
-    when = ", ".join(filter(None, ("at the next window" if explained.rejoin else None, instant)))
+    when = ", ".join(filter(None, ("at the next window" if explained.rejoin else None, hold_end)))
     ways = (explained.hold_ends, when, f"with: {release_command(namespace, name)}")
     return f"released {', or '.join(filter(None, ways))}"
 
 
-def _notice(notice: Notice | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
+def _notice_facts(notice: Notice | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
     """Yield label and text of the lines of `5spot explain` on the notice: the announced end of the loan.
 
     A label on the Node announces the end, and a taint keeps new pods away before it. `instant` formats a
@@ -190,7 +216,9 @@ def _notice(notice: Notice | None, instant: Callable[[datetime], str]) -> Iterat
         yield "", f"it takes no new pods from {instant(notice.taint_at)}"
 
 
-def _removal(shutdown: Shutdown | None, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
+def _removal_facts(
+    shutdown: Shutdown | None, instant: Callable[[datetime], str]
+) -> Iterator[tuple[str, str]]:
     """Yield label and text of the lines of `5spot explain` on a removal in progress, if there is one.
 
     They show its deadlines, and the pods that the drain waits for. `instant` formats a time. An empty label
@@ -212,7 +240,7 @@ def _removal(shutdown: Shutdown | None, instant: Callable[[datetime], str]) -> I
         yield "", f"protected: {protected}"
 
 
-def _reclaim(explained: Explanation, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
+def _reclaim_facts(explained: Explanation, instant: Callable[[datetime], str]) -> Iterator[tuple[str, str]]:
     """Yield label and text of the lines of `5spot explain` on the reclaim in the machine's status, if any.
 
     They say why and when the owner took the host back, and which pods still run. `instant` formats a time. An
@@ -246,7 +274,10 @@ def as_json(explained: Explanation) -> dict[str, object]:
         "why": explained.target.why,
         "until": instant_or_null(explained.until),
         "manner": None if explained.target.up else explained.target.manner.value,
-        "chain": [{"step": s.decider.value, "decides": s.decides, "text": s.text} for s in explained.steps],
+        "chain": [
+            {"step": rule.decider.value, "decides": rule.decides, "text": rule.text}
+            for rule in explained.steps
+        ],
         "provider": explained.provider,
         "tree": explained.tree and attrs.asdict(explained.tree),
         "verdict": verdict_text(explained),

@@ -74,7 +74,9 @@ def fleet_table(report: HistoryReport) -> Iterator[str]:
     yield _month_line(report)
     yield ""
     head = ("MACHINE", f"LAST {WINDOWS} WINDOWS", "LAST", "THIS MONTH", "NOT LENT BECAUSE")
-    yield from _screenful(head, [_fleet_row(each, report, marks) for each in worst_first(report.histories)])
+    yield from _table_for_screen(
+        head, [_fleet_row(each, report, marks) for each in worst_first(report.histories)]
+    )
     yield ""
     yield "   ".join(f"{mark} {result.value}" for result, mark in marks.items())
     yield NOT_USED
@@ -106,10 +108,16 @@ def windows_table(report: HistoryReport) -> Iterator[str]:
     yield f"{history.machine}, in hours until {moment(report.at, report.timezone)} ({report.timezone})"
     yield ""
     rows = [
-        [window_name(each, report.timezone), *_sums(None if each.unwatched else each), _why(each)]
+        [
+            window_name(each, report.timezone),
+            *_hour_cells(None if each.unwatched else each),
+            _causes_cell(each),
+        ]
         for each in history.windows
     ]
-    rows += [[f"{month_name(each.start)} (UTC)", *_sums(each), _faults(each)] for each in history.months]
+    rows += [
+        [f"{month_name(each.start)} (UTC)", *_hour_cells(each), _faults_cell(each)] for each in history.months
+    ]
     yield from columns([["PERIOD", *map(str.upper, _SHOWN_USES), "NOT LENT BECAUSE"], *rows])
     yield ""
     yield NOT_USED
@@ -121,12 +129,21 @@ def month_table(report: HistoryReport) -> Iterator[str]:
     yield ""
     names = [report.label.upper(), "HOSTS"] if report.label else ["MACHINE"]
     rows = [
-        [*(each.name, str(each.hosts))[: len(names)], *_sums(each.sums), _faults(each.sums)]
+        [
+            *map(str, _group_cells(report, each.name, each.hosts)),
+            *_hour_cells(each.sums),
+            _faults_cell(each.sums),
+        ]
         for each in report.groups()
     ]
-    yield from _screenful([*names, *map(str.upper, _SHOWN_USES), "FAULTS"], rows)
+    yield from _table_for_screen([*names, *map(str.upper, _SHOWN_USES), "FAULTS"], rows)
     yield ""
     yield NOT_USED
+
+
+def _group_cells(report: HistoryReport, name: str, hosts: int) -> list[str | int]:
+    """Return the first cells of a month's row. Only with `--by` can a row have several hosts."""
+    return [name, hosts] if report.label else [name]
 
 
 def _month_line(report: HistoryReport) -> str:
@@ -142,22 +159,22 @@ def _month_line(report: HistoryReport) -> str:
     return f"{title}: {hours(sums.lent)} of {hours(sums.offered)} offered hours lent.{gaps}"
 
 
-def _sums(period: Period | None) -> list[str]:
+def _hour_cells(period: Period | None) -> list[str]:
     """Return the cells with the hours of a window or month, by use, such as lent; dashes without a record."""
     return [hours(getattr(period, use)) if period is not None else "-" for use in _SHOWN_USES]
 
 
-def _why(window: Period) -> str:
+def _causes_cell(window: Period) -> str:
     """Return the cell NOT LENT BECAUSE of a window: the causes, or that it is a gap in the record."""
     return GAP if window.unwatched else "; ".join(causes_of(window))
 
 
-def _faults(period: Period | None) -> str:
+def _faults_cell(period: Period | None) -> str:
     """Return up to three faults that kept hosts from being lent in the period, in words, for a table cell."""
     return "; ".join(map(fault_in_words, fault_reasons(period)[:3])) if period is not None else ""
 
 
-def _screenful(head: Iterable[str], rows: list[list[str]]) -> Iterator[str]:
+def _table_for_screen(head: Iterable[str], rows: list[list[str]]) -> Iterator[str]:
     """Yield the lines of a table. On a terminal, show only the first `_ON_A_SCREEN` rows.
 
     The worst hosts are at the top, and must not scroll out of sight.
@@ -188,7 +205,8 @@ def as_csv(report: HistoryReport, *, by_month: bool) -> Iterator[str]:
     if by_month:
         names = [report.label, "hosts"] if report.label else ["machine"]
         rows = (
-            [*(it.name, it.hosts)[: len(names)], *flat(it.sums or empty).values()] for it in report.groups()
+            [*_group_cells(report, group.name, group.hosts), *flat(group.sums or empty).values()]
+            for group in report.groups()
         )
     else:
         names = ["machine"]
@@ -200,7 +218,7 @@ def as_csv(report: HistoryReport, *, by_month: bool) -> Iterator[str]:
 def as_json(report: HistoryReport) -> dict[str, Any]:
     """Return the document of `5spot history -o json`: all windows and months, and the shown month's sums."""
     sums = report.month_total()
-    found: dict[str, Any] = {
+    document: dict[str, Any] = {
         "at": format_instant(report.at),
         "month": f"{report.month:%Y-%m}",
         "total": sums and period_as_json(sums),
@@ -215,11 +233,11 @@ def as_json(report: HistoryReport) -> dict[str, Any]:
         ],
     }
     if report.label:
-        found["groups"] = [
+        document["groups"] = [
             {"value": each.name, "hosts": each.hosts, "total": each.sums and period_as_json(each.sums)}
             for each in report.groups()
         ]
-    return found
+    return document
 
 
 def period_as_json(period: Period) -> dict[str, object]:

@@ -1,5 +1,6 @@
 """The data that templates/page.js draws. It has names, times and messages, and no spec."""
 
+import math
 from collections.abc import Hashable, Iterator
 from datetime import datetime
 from typing import Any, Final
@@ -67,7 +68,7 @@ class PageData:
             "shared": list(self._shared),
         }
 
-    def _share(self, value: Hashable) -> int:
+    def _shared_index(self, value: Hashable) -> int:
         """Add the value to the list `shared` unless it is there, and return its index.
 
         The page stores a repeated value only once, which keeps the file of a large fleet small.
@@ -81,7 +82,7 @@ class PageData:
         has no answer.
         """
         causes = {period.cause for period in group.periods}
-        indexes = {cause: self._share(one_line(cause, _LONGEST_TEXT)) for cause in sorted(causes)}
+        indexes = {cause: self._shared_index(one_line(cause, _LONGEST_TEXT)) for cause in sorted(causes)}
         return {
             "title": name_ranges(group.names, 2) or group.schedule,
             "namespace": group.namespace,
@@ -89,48 +90,48 @@ class PageData:
             "ranges": name_ranges(group.names, len(group.names)),
             "schedule": group.schedule,
             "hours": amount(group.hours),
-            "periods": [self._period(period, indexes[period.cause]) for period in group.periods],
+            "periods": [self._period_index(period, indexes[period.cause]) for period in group.periods],
             "unanswered": [(self.seconds(start), self.seconds(end)) for start, end in group.unanswered],
         }
 
-    def _period(self, period: ActivitySpan, cause: int) -> int:
+    def _period_index(self, period: ActivitySpan, cause: int) -> int:
         """Store one bar of the timeline among the page's shared values, and return its index there.
 
         A bar has its seconds, its CSS class, and `cause`, which is the index of the text that explains it.
         """
         length = self.seconds(period.end) - self.seconds(period.start)
-        return self._share((length, style_of(period.activity), cause))
+        return self._shared_index((length, style_of(period.activity), cause))
 
-    def _explanation(self, group: Timeline, found: Explanation | None) -> dict[str, Any]:
+    def _explanation(self, group: Timeline, explained: Explanation | None) -> dict[str, Any]:
         """Return the panel that a click on a row of the page opens: why its machines are up or down.
 
-        `found` explains the row's first machine; it is None for a schedule without machines. `steps` has the
-        rules by precedence, as indexes of shared values. `present` is the CSS class of the state that a live
-        cluster reports.
+        `explained` is for the row's first machine; it is None for a schedule without machines. `steps` has
+        the rules by precedence, as indexes of shared values. `present` is the CSS class of the state that a
+        live cluster reports.
         """
-        if found is None:
+        if explained is None:
             return {"why": "No machine follows this schedule.", "steps": []}
-        wanted = f"{'in' if found.target.up else 'out of'} the cluster"
-        if found.node:
-            wanted = f"{'lent' if found.target.up else 'closed'} (Node {found.node})"
-        first = group.names[0]
-        several = len(group.names) > 1
-        subject = f"For example, {first}" if several else first
+        wanted = f"{'in' if explained.target.up else 'out of'} the cluster"
+        if explained.node:
+            wanted = f"{'lent' if explained.target.up else 'closed'} (Node {explained.node})"
+        first_name = group.names[0]
+        has_several = len(group.names) > 1
+        subject = f"For example, {first_name}" if has_several else first_name
         lines = [f"{subject} should be {wanted}."]
-        status = found.stored
+        status = explained.stored
         live = self._overview.live
         if live and status.phase:
-            phase = f"{status.phase} for {first}" if several else status.phase
-            lines.append(f"The cluster reports {phase}: {found.waiting}")
-        if live and found.node_report not in found.waiting:
-            lines.append(found.node_report)
+            phase = f"{status.phase} for {first_name}" if has_several else status.phase
+            lines.append(f"The cluster reports {phase}: {explained.waiting}")
+        if live and explained.node_report not in explained.waiting:
+            lines.append(explained.node_report)
         steps = (
-            (step.decider.value, one_line(step.text, _LONGEST_TEXT), step.decider is found.target.decider)
-            for step in found.steps
+            (step.decider.value, one_line(step.text, _LONGEST_TEXT), step.decider is explained.target.decider)
+            for step in explained.steps
         )
         return {
             "why": "\n".join(one_line(line, _LONGEST_TEXT) for line in lines),
-            "steps": [self._share(step) for step in steps],
+            "steps": [self._shared_index(step) for step in steps],
             "present": style_of(activity_of(status.phase, status.decided_by)) if live else None,
         }
 
@@ -139,9 +140,9 @@ class PageData:
 
         A column may have several days, so that the labels fit on a phone.
         """
-        size = -(-len(self._days) // _TICKS)
-        for index in range(0, len(self._days), size):
-            days = self._days[index : index + size]
+        days_per_tick = math.ceil(len(self._days) / _TICKS)
+        for index in range(0, len(self._days), days_per_tick):
+            days = self._days[index : index + days_per_tick]
             first = days[0].date
-            labels = (f"{first:%a}", f"{first:%d %b}") if size == 1 else ("from", f"{first:%d %b}")
+            labels = (f"{first:%a}", f"{first:%d %b}") if days_per_tick == 1 else ("from", f"{first:%d %b}")
             yield self.seconds(days[0].start), self.seconds(days[-1].end), *labels

@@ -35,7 +35,11 @@ def as_text(overview: Overview, display_tz: str | None, scope: str, width: int) 
         (f"{machines} in {scope}", "bold"), f", {moment(overview.start, timezone)} ({timezone})"
     )
     if overview.fleet.machines:
-        totals = [(it, f"{count} {it.value}") for it in Activity if (count := overview.totals.get(it))]
+        totals = [
+            (activity, f"{count} {activity.value}")
+            for activity in Activity
+            if (count := overview.totals.get(activity))
+        ]
         yield legend(totals, width)
         hours = amount(machine_hours(overview.groups))
         assumed = if_away(overview.fleet.awaits_owners)
@@ -78,25 +82,30 @@ def _findings(
 
 def _next_changes(overview: Overview, timezone: str) -> Iterator[Text]:
     """Yield the section of `5spot status` with the next few times at which machines join or leave."""
-    rows = [
-        (
-            moment(change.at, timezone),
-            f"in {span(math.ceil((change.at - overview.start) / _MINUTE) * _MINUTE)}",
-            counted(len(change.machines), *(("joins", "join") if change.joins else ("leaves", "leave"))),
-            name_ranges(change.machines, 1),
+    rows = []
+    for change in islice(overview.next_changes(), _CHANGES):
+        minutes = math.ceil((change.at - overview.start) / _MINUTE)
+        singular, plural = ("joins", "join") if change.joins else ("leaves", "leave")
+        rows.append(
+            (
+                moment(change.at, timezone),
+                f"in {span(minutes * _MINUTE)}",
+                counted(len(change.machines), singular, plural),
+                name_ranges(change.machines, 1),
+            )
         )
-        for change in islice(overview.next_changes(), _CHANGES)
-    ]
-    nothing = f"No change is foreseen in the next {FORECAST.days} days."
-    yield Text(f"Next changes{if_away(overview.fleet.awaits_owners)}", "bold") if rows else Text(nothing)
+    if not rows:
+        yield Text(f"No change is foreseen in the next {FORECAST.days} days.")
+        return
+    yield Text(f"Next changes{if_away(overview.fleet.awaits_owners)}", "bold")
     yield from map(Text, columns(rows, indent="  "))
 
 
 def as_json(overview: Overview) -> dict[str, Any]:
     """Return the facts of `as_text` as a JSON value. Each change has the names of all its machines."""
     # A fleet without `awayFor` keeps the keys of earlier releases.
-    waits = overview.fleet.awaits_owners or Activity.WITH_OWNER in overview.totals
-    activities = [each for each in Activity if waits or each is not Activity.WITH_OWNER]
+    has_owner_state = overview.fleet.awaits_owners or Activity.WITH_OWNER in overview.totals
+    activities = [each for each in Activity if has_owner_state or each is not Activity.WITH_OWNER]
     return {
         "at": format_instant(overview.start),
         "machines": len(overview.fleet.machines),

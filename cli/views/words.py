@@ -29,7 +29,8 @@ def amount(hours: float) -> str:
 
     A few minutes get two decimals, so that they are not shown as 0.0.
     """
-    return f"{hours:,.{2 if hours and not round(hours, 1) else 1}f}"
+    decimals = 2 if hours and not round(hours, 1) else 1
+    return f"{hours:,.{decimals}f}"
 
 
 def if_away(assumed: bool) -> str:
@@ -42,21 +43,34 @@ def name_ranges(names: Collection[str], limit: int = 3) -> str:
 
     At most `limit` names or ranges are shown.
     """
-    runs: list[tuple[str, list[str]]] = []
-    for stem, digits in sorted(map(_split, names), key=lambda each: (each[0], len(each[1]), each[1])):
-        last = runs[-1][1][-1] if runs and runs[-1][0] == stem else ""
-        if last and digits == str(int(last) + 1).zfill(len(last)):
-            runs[-1][1].append(digits)
-        else:
-            runs.append((stem, [digits]))
     parts: list[tuple[str, int]] = []
-    for stem, numbers in runs:
+    for stem, numbers in _consecutive_runs(names):
         if len(numbers) >= _SHORTEST_RANGE:
             parts.append((f"{stem}{numbers[0]}..{numbers[-1]}", len(numbers)))
         else:
             parts += [(stem + digits, 1) for digits in numbers]
     more = sum(count for _, count in parts[limit:])
     return ", ".join(text for text, _ in parts[:limit]) + (f" and {more:,} more" if more else "")
+
+
+def _consecutive_runs(names: Iterable[str]) -> list[tuple[str, list[str]]]:
+    """Sort the names, and return the stem and the numbers of each run: `("desk-", ["01", "02"])`."""
+    split_names = sorted((stem, len(digits), digits) for stem, digits in map(_split, names))
+    runs = []
+    run_stem = None
+    numbers: list[str] = []
+    for stem, _, digits in split_names:
+        if stem == run_stem and _is_successor(digits, numbers[-1]):
+            numbers.append(digits)
+        else:
+            run_stem = stem
+            numbers = [digits]
+            runs.append((stem, numbers))
+    return runs
+
+
+def _is_successor(digits: str, previous: str) -> bool:
+    return bool(previous) and digits == str(int(previous) + 1).zfill(len(previous))
 
 
 def finding_as_json(finding: CheckResult) -> dict[str, object]:
@@ -87,8 +101,8 @@ def outages_as_json(outages: Outages) -> dict[str, object]:
     Empty fields are left out, so there are none if the Leases show a healthy cluster.
     """
     unchecked = [finding_as_json(each) for each in (*outages.unchecked, *outages.unread_nodes)]
-    found = {"warnings": outages.warnings, "unchecked": unchecked}
-    return {key: values for key, values in found.items() if values}
+    fields = {"warnings": outages.warnings, "unchecked": unchecked}
+    return {key: values for key, values in fields.items() if values}
 
 
 def _split(name: str) -> tuple[str, str]:
@@ -97,9 +111,9 @@ def _split(name: str) -> tuple[str, str]:
     return stem, name[len(stem) :]
 
 
-def mark_of(grade: CheckLevel) -> tuple[str, str]:
+def mark_of(level: CheckLevel) -> tuple[str, str]:
     """Return the four-character label of a check level, such as `FAIL`, and its style on a terminal."""
-    match grade:
+    match level:
         case CheckLevel.OK:
             return "ok  ", ""
         case CheckLevel.WARNING:
@@ -107,4 +121,4 @@ def mark_of(grade: CheckLevel) -> tuple[str, str]:
         case CheckLevel.FAILED:
             return "FAIL", "bold red"
         case _:
-            assert_never(grade)
+            assert_never(level)
