@@ -50,22 +50,21 @@ def addition(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> O
         FivespotError: nothing is left, or a new provider would give other machines a schedule.
     """
     stored = {key_of(each): each for each in existing.here}
-    machines, left_out = _machines(wanted, nodes, existing, stored)
-    providers, kept = _providers(wanted, stored)
-    notes = [warning(f"left out: {why}") for why in [*kept.values(), *[*left_out.values()][:NAMED]]]
-    if more := [*left_out][NAMED:]:
-        notes.append(warning(f"left out for such reasons, too: {', '.join(more)}"))
+    machines, left_out = _machines_to_add(wanted, nodes, existing, stored)
+    providers, differing_providers = _providers_to_add(wanted, stored)
+    notes = _left_out_warnings(differing_providers, left_out)
     if machines:
-        notes += [_followed(stored[key]) for key in kept]
+        notes += [_follows_stored_warning(stored[key]) for key in differing_providers]
     else:
         providers = [each for each in providers if key_of(each) in stored]
-    if unused := {*map(key_of, wanted.providers)}.difference(map(key_of, providers), kept):
+    if unused := {*map(key_of, wanted.providers)}.difference(map(key_of, providers), differing_providers):
         names = ", ".join(map(" ".join, sorted(unused)))
         notes.append(warning(f"not printed, because no printed object names them: {names}"))
-    _require_not_awaited(providers, machines, stored)
-    of_namesakes = namesake_warnings(wanted.machines, existing.here)
+    _refuse_dangling_references(providers, machines, stored)
+    namesake_notes = namesake_warnings(wanted.machines, existing.here)
     unchanged = {each["metadata"]["name"] for each in machines if key_of(each) in stored}
-    notes += [_INCOMPLETE] if notes else []
+    if notes:
+        notes.append(_INCOMPLETE)
     if unchanged:
         notes.append(f"the cluster has these machines exactly so already: {listed(unchanged, NAMED)}")
     if existing.elsewhere is None and any(CONSENT not in node.labels for node in nodes):
@@ -79,12 +78,21 @@ def addition(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> O
     return Output(
         providers=providers,
         machines=machines,
-        follows_stored=wanted.follows_stored or bool(kept),
-        notes=[*wanted.notes, *of_namesakes, *notes],
+        follows_stored=wanted.follows_stored or bool(differing_providers),
+        notes=[*wanted.notes, *namesake_notes, *notes],
     )
 
 
-def _machines(
+def _left_out_warnings(provider_reasons: Mapping[Key, str], machine_reasons: Mapping[str, str]) -> list[str]:
+    """Return the reason for each provider and the first machines; the other machines are only named."""
+    reasons = [*provider_reasons.values(), *list(machine_reasons.values())[:NAMED]]
+    notes: list[str] = [warning(f"left out: {why}") for why in reasons]
+    if more := list(machine_reasons)[NAMED:]:
+        notes.append(warning(f"left out for such reasons, too: {', '.join(more)}"))
+    return notes
+
+
+def _machines_to_add(
     wanted: Output, nodes: Sequence[NodeView], existing: Existing, stored: Mapping[Key, Manifest]
 ) -> tuple[list[Manifest], dict[str, str]]:
     """Return the machines to print, and the reason for each one that is left out, by its name.
@@ -97,10 +105,12 @@ def _machines(
     left_out = {}
     for machine, node in zip(wanted.machines, nodes, strict=True):
         if (same := stored.get(key_of(machine))) is not None:
-            why = _differs(machine, same)
+            why = _why_not_applicable(machine, same)
         else:
-            naming = by_host.get(node.name, [])
-            why = _lent_by(machine, node, naming, all_known=existing.elsewhere is not None)
+            machines_of_node = by_host.get(node.name, [])
+            why = _why_node_is_taken(
+                machine, node, machines_of_node, all_known=existing.elsewhere is not None
+            )
         if why:
             left_out[machine["metadata"]["name"]] = why
         else:
@@ -108,7 +118,7 @@ def _machines(
     return machines, left_out
 
 
-def _followed(provider: Manifest) -> str:
+def _follows_stored_warning(provider: Manifest) -> str:
     """Warn that the new machines follow this stored schedule, not the one that was asked for."""
     return warning(
         f"the printed machines follow the cluster's {label_of(provider)} instead: {described(provider)}; "
@@ -116,27 +126,32 @@ def _followed(provider: Manifest) -> str:
     )
 
 
-def _providers(wanted: Output, stored: Mapping[Key, Manifest]) -> tuple[list[Manifest], dict[Key, str]]:
+def _providers_to_add(
+    wanted: Output, stored: Mapping[Key, Manifest]
+) -> tuple[list[Manifest], dict[Key, str]]:
     """Return the providers to print, and the reason for each one that differs from the stored one.
 
     If the cluster keeps its own version of a composite, that composite's members are not printed.
     """
     unvisited = {key_of(each): each for each in wanted.providers}
-    due = list(references_of(wanted.machines[0]))
+    to_visit = list(references_of(wanted.machines[0]))
     printed = set()
-    kept = {}
-    while due:
-        if (provider := unvisited.pop(key := due.pop(), None)) is None:
+    differing_providers = {}
+    while to_visit:
+        key = to_visit.pop()
+        provider = unvisited.pop(key, None)
+        if provider is None:
             continue
-        if key in stored and (why := _differs(provider, stored[key])):
-            kept[key] = why
+        why = _why_not_applicable(provider, stored[key]) if key in stored else ""
+        if why:
+            differing_providers[key] = why
         else:
             printed.add(key)
-            due += references_of(provider)
-    return [each for each in wanted.providers if key_of(each) in printed], kept
+            to_visit += references_of(provider)
+    return [each for each in wanted.providers if key_of(each) in printed], differing_providers
 
 
-def _require_not_awaited(
+def _refuse_dangling_references(
     providers: Sequence[Manifest], machines: Sequence[Manifest], stored: Mapping[Key, Manifest]
 ) -> None:
     """Raise FivespotError if a stored object refers to a provider that the output would create.
@@ -146,15 +161,17 @@ def _require_not_awaited(
     printed = {key_of(each) for each in (*providers, *machines)}
     new = printed - stored.keys()
     for key, each in stored.items():
-        if key not in printed and (awaited := new.intersection(references_of(each))):
+        if key in printed:
+            continue
+        if dangling := new.intersection(references_of(each)):
             raise FivespotError(
-                f"{label_of(each)} names {' '.join(min(awaited))}, which does not exist, so it would follow "
+                f"{label_of(each)} names {' '.join(min(dangling))}, which does not exist, so it would follow "
                 f"the new one; nothing was printed. Create that schedule first, or run "
                 f"{edit_command(each)}, or accept this with --overwrite"
             )
 
 
-def _differs(manifest: Manifest, stored: Manifest) -> str:
+def _why_not_applicable(manifest: Manifest, stored: Manifest) -> str:
     """Return why the manifest cannot be applied over the stored object; empty if it changes nothing."""
     if stored["metadata"].get("deletionTimestamp"):
         return f"{label_of(stored)} is being deleted; run this command again when it is gone"
@@ -172,20 +189,23 @@ def _differs(manifest: Manifest, stored: Manifest) -> str:
     return f"{label_of(stored)}{zone} exists, and differs in {listed(fields, 5)}; {remedy}"
 
 
-def _lent_by(machine: Manifest, node: NodeView, naming: Sequence[Manifest], *, all_known: bool) -> str:
+def _why_node_is_taken(
+    machine: Manifest, node: NodeView, machines_of_node: Sequence[Manifest], *, all_known: bool
+) -> str:
     """Return why `init` must not add this machine, because another one has its Node; else "".
 
-    `naming` has the stored machines that name a Node of this name. `all_known` is false if the user may not
-    list other namespaces; a Node that consents to another namespace then counts as taken.
+    `all_known` is false if the user may not list other namespaces; a Node that consents to another namespace
+    then counts as taken.
     """
     namespace = machine["metadata"]["namespace"]
     consent = node.labels.get(CONSENT)
-    for other in naming:
+    for other in machines_of_node:
         meta = other["metadata"]
         # With a kubeconfig, the name may mean a Node of another cluster.
-        is_same = _cluster(other) == _cluster(machine) or node.annotations.get(CLAIMED_BY) == name_of(other)
+        is_same_cluster = _kubeconfig_secret(other) == _kubeconfig_secret(machine)
+        is_same_node = is_same_cluster or node.annotations.get(CLAIMED_BY) == name_of(other)
         # A machine without the consent must not keep the namespace that has it from its Node.
-        if is_same and (meta["namespace"] == namespace or consent != namespace):
+        if is_same_node and (meta["namespace"] == namespace or consent != namespace):
             return f"Node {node.name} has {label_of(other)} already; to change it: {edit_command(other)}"
     if not all_known and consent not in (None, namespace):
         return (
@@ -195,7 +215,7 @@ def _lent_by(machine: Manifest, node: NodeView, naming: Sequence[Manifest], *, a
     return ""
 
 
-def _cluster(machine: Manifest) -> tuple[str, str] | None:
+def _kubeconfig_secret(machine: Manifest) -> tuple[str, str] | None:
     """Return namespace and name of the machine's kubeconfig Secret; None for the controller's own cluster."""
     secret = value_at(machine, "spec", "kubeconfigSecretRef", "name")
     return (machine["metadata"]["namespace"], secret) if secret else None

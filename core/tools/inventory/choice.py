@@ -31,19 +31,20 @@ def chosen(texts: Sequence[str], labels: Mapping[str, Mapping[str, str]]) -> tup
     Raises:
         FivespotError: no Node has one of the names, or the labels of the selector.
     """
-    found: set[str] = set()
+    named_nodes: set[str] = set()
     selectors = []
     for text in texts:
-        if _matching(text, labels) or not (names := names_in(text)):
+        names = names_in(text)
+        if _nodes_matching(text, labels) or not names:
             selectors.append(text)
-        elif unknown := [name for name in dict.fromkeys(names) if name not in labels]:
-            raise FivespotError("\n".join(_unknown(name, labels) for name in unknown))
-        else:
-            found.update(names)
+            continue
+        if unknown := [name for name in dict.fromkeys(names) if name not in labels]:
+            raise FivespotError("\n".join(_unknown_node_error(name, labels) for name in unknown))
+        named_nodes.update(names)
     if not selectors:
-        return found, []
+        return named_nodes, []
     *earlier, last = selectors
-    if not (matching := _matching(last, labels)):
+    if not (matching := _nodes_matching(last, labels)):
         raise FivespotError(f"no Node has the labels {last}; see `kubectl get nodes --show-labels`")
     notes = [
         warning(f"ignored: --nodes {text}; only the last selector counts") for text in earlier if text != last
@@ -53,22 +54,24 @@ def chosen(texts: Sequence[str], labels: Mapping[str, Mapping[str, str]]) -> tup
         for name in names_in(last)
         if name in labels and matching != {name}
     ]
-    return found | matching, notes
+    return named_nodes | matching, notes
 
 
-def _matching(text: str, labels: Mapping[str, Mapping[str, str]]) -> set[str]:
+def _nodes_matching(text: str, labels: Mapping[str, Mapping[str, str]]) -> set[str]:
     """Return the Nodes that `text` selects as a label selector; none if it is no valid selector.
 
     `labels` has the labels of each Node, by its name.
     """
     try:
-        wanted = parse_selector(text)
+        requirements = parse_selector(text)
     except InvalidSpec:  # names with blanks between them
         return set()
-    return {name for name, its in labels.items() if all(each.holds(its) for each in wanted)}
+    return {
+        name for name, node_labels in labels.items() if all(each.holds(node_labels) for each in requirements)
+    }
 
 
-def _unknown(name: str, labels: Mapping[str, Collection[str]]) -> str:
+def _unknown_node_error(name: str, labels: Mapping[str, Collection[str]]) -> str:
     """Return the error for a word of `--nodes` that names no Node. `labels` has each Node's label keys."""
     if any(name in keys for keys in labels.values()):
         return (
@@ -80,6 +83,6 @@ def _unknown(name: str, labels: Mapping[str, Collection[str]]) -> str:
 def similar_node(name: str, nodes: Collection[str]) -> str:
     """Return `did you mean NAME?` with the Node closest to an unknown name; else list some Nodes."""
     short = name.lower().partition(".")[0]
-    near = [it for it in nodes if it.partition(".")[0] == short]
-    near = near or difflib.get_close_matches(name.lower(), nodes, n=1)
-    return f"did you mean {near[0]}?" if near else f"there are {listed(nodes, 10) or 'no Nodes'}"
+    similar = [node for node in nodes if node.partition(".")[0] == short]
+    similar = similar or difflib.get_close_matches(name.lower(), nodes, n=1)
+    return f"did you mean {similar[0]}?" if similar else f"there are {listed(nodes, 10) or 'no Nodes'}"

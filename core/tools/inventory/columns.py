@@ -40,7 +40,7 @@ _IN_BRACKETS: Final = re.compile(r"""\[([^][]*)\]|\{([^{}]*)\}|@?\((?=.*[,;'"\n]
 """A list of YAML, JSON, Python or PowerShell. `(sd-pam)` is the name of a process."""
 
 
-def _name(text: str) -> str:
+def _read_name(text: str) -> str:
     """Return the object name for a spreadsheet cell, such as `desk-9` for `Desk 9`, or raise ValueError."""
     # `as_name` would drop the mark, with which the author may have struck out the row.
     if re.match(r"""[^\w(\["']""", text):
@@ -48,16 +48,16 @@ def _name(text: str) -> str:
     return as_name(text)
 
 
-def _node(text: str) -> str:
+def _read_node_name(text: str) -> str:
     """Return the Node name in a spreadsheet cell. Raise ValueError if the cell has several values."""
     if re.search("[,;|\t]", text):
         raise ValueError(
             "it has a separator; write one Node in each row, and the header with the same separators"
         )
-    return _name(text)
+    return _read_name(text)
 
 
-def _address(text: str) -> str:
+def _read_address(text: str) -> str:
     """Return the host name or IP address in a spreadsheet cell, normalised and without a prefix length.
 
     Raise ValueError, with advice, for a word such as `dhcp` or an address at which no host can be reached.
@@ -78,33 +78,34 @@ def _address(text: str) -> str:
     return str(ipaddress.ip_address(text.partition("/")[0]))
 
 
-def _number(text: str) -> int:
+def _read_number(text: str) -> int:
     """Parse the whole number in a cell. A spreadsheet may have saved 22 as `22.0` or `22,00`."""
     if (match := re.fullmatch("([0-9]{1,9})([.,]00?)?", text)) is None:
         raise ValueError("write a whole number")
     return int(match[1])
 
 
-def _port(text: str) -> int:
-    if not 0 < (port := _number(text)) <= _LAST_PORT:
+def _read_port(text: str) -> int:
+    if not 0 < (port := _read_number(text)) <= _LAST_PORT:
         raise ValueError(f"write a port from 1 to {_LAST_PORT}")
     return port
 
 
-def _secret(text: str) -> str:
+def _read_secret_name(text: str) -> str:
     """Return the name of a Secret from a spreadsheet cell, in lower case. Raise ValueError if invalid."""
     if not re.fullmatch(str(OBJECT_NAME.pattern), text.lower()):
         raise ValueError("write the name of a Secret: letters, digits, '-' and '.'")
     return text.lower()
 
 
-def _entries(text: str, separator: str = "[,;\n]") -> list[str]:
+def _split_entries(text: str, separator: str = "[,;\n]") -> list[str]:
     """Split a cell such as `[a, "b"]`, into its distinct entries, without brackets and quotes."""
-    if found := _IN_BRACKETS.fullmatch(text):
-        text = "".join(found.groups(""))
+    if bracketed := _IN_BRACKETS.fullmatch(text):
+        text = "".join(bracketed.groups(""))
     # An entry with a backslash keeps its quotes, and is refused: each language has other escapes.
-    entry = rf"""(?s) *+(?:"([^"\\]*)" *|'([^'\\]*)' *|(.*?))(?:{separator}|\Z)"""
-    return list(dict.fromkeys(filter(None, ("".join(it).strip() for it in re.findall(entry, text)))))
+    entry_pattern = rf"""(?s) *+(?:"([^"\\]*)" *|'([^'\\]*)' *|(.*?))(?:{separator}|\Z)"""
+    entries = ("".join(groups).strip() for groups in re.findall(entry_pattern, text))
+    return list(dict.fromkeys(filter(None, entries)))
 
 
 def program_entries(text: str) -> list[str]:
@@ -113,11 +114,11 @@ def program_entries(text: str) -> list[str]:
     Raises:
         ValueError: an entry has half a pair of brackets, and so would match no program.
     """
-    entries = _entries(text, _BETWEEN_PROGRAMS)
+    entries = _split_entries(text, _BETWEEN_PROGRAMS)
     for entry in entries:
         # Any text is valid after `argv:`.
-        is_free = ARGV_PREFIX in entry and entry[0].isalpha()
-        if not is_free and any(entry.count(left) != entry.count(right) for left, right in _BRACKETS):
+        is_free_text = ARGV_PREFIX in entry and entry[0].isalpha()
+        if not is_free_text and any(entry.count(left) != entry.count(right) for left, right in _BRACKETS):
             raise ValueError(
                 f"the entry {shown(entry)} has half a pair of brackets; "
                 "write only the programs, such as java; blender"
@@ -127,7 +128,7 @@ def program_entries(text: str) -> list[str]:
 
 def label_pairs(text: str) -> dict[str, str]:
     """Return the keys and values of a cell such as `floor=2; team=rates`, or raise ValueError."""
-    pairs = [entry.partition("=") for entry in _entries(text)]
+    pairs = [entry.partition("=") for entry in _split_entries(text)]
     if not all(equals for _, equals, _ in pairs):
         raise ValueError("write key=value, several with commas or semicolons")
     labels = {key.strip(): value.strip() for key, _, value in pairs}
@@ -148,15 +149,15 @@ class SheetColumn:
 
 
 COLUMNS: Final = {
-    "name": SheetColumn("metadata.name", _name),
-    "address": SheetColumn(f"{HOST}.address", _address),
+    "name": SheetColumn("metadata.name", _read_name),
+    "address": SheetColumn(f"{HOST}.address", _read_address),
     "namespace": SheetColumn("metadata.namespace", as_name),
     "labels": SheetColumn("metadata.labels", label_pairs),
     "programs": SheetColumn("spec.killIfCommands", program_entries),
-    "priority": SheetColumn("spec.priority", _number),
-    "port": SheetColumn(f"{HOST}.port", _port),
+    "priority": SheetColumn("spec.priority", _read_number),
+    "port": SheetColumn(f"{HOST}.port", _read_port),
     "ssh_user": SheetColumn(f"{HOST}.user", str),
-    "ssh_secret": SheetColumn(f"{HOST}.sshKeyRef.name", _secret),
+    "ssh_secret": SheetColumn(f"{HOST}.sshKeyRef.name", _read_secret_name),
 }
 
 
@@ -180,5 +181,5 @@ CLUSTER_API_SHEET: Final = SheetKind(
 PLAIN_NODE_SHEET: Final = SheetKind(
     {"name": (*NODE_HEADINGS, "name", *_EXPORTED_NAMES)},
     {name: column for name, column in COLUMNS.items() if not column.field.startswith(HOST)}
-    | {"name": SheetColumn("metadata.name", _node)},
+    | {"name": SheetColumn("metadata.name", _read_node_name)},
 )

@@ -71,10 +71,10 @@ def differing_fields(manifest: Manifest, stored: Manifest) -> list[str]:
     fields = [f"spec.{key}" for key in new.keys() | old.keys() if new.get(key) != old.get(key)]
     # An apply keeps the labels and annotations that no apply has set, such as an override.
     for field in ("labels", "annotations"):
-        wanted = _texts(manifest, field)
-        has = _texts(stored, field)
-        applied = wanted.keys() | _texts(last_applied(stored), field).keys()
-        if any(wanted.get(key) != has.get(key) for key in applied):
+        wanted = _metadata_map(manifest, field)
+        actual = _metadata_map(stored, field)
+        applied_keys = wanted.keys() | _metadata_map(last_applied(stored), field).keys()
+        if any(wanted.get(key) != actual.get(key) for key in applied_keys):
             fields.append(f"metadata.{field}")
     return fields
 
@@ -128,10 +128,10 @@ def full_spec(body: Manifest) -> Manifest:
         return spec
 
 
-def _texts(body: object, field: str) -> Mapping[str, str]:
+def _metadata_map(body: object, field: str) -> Mapping[str, str]:
     """Return an object's labels or annotations, as `field` says; empty if they are missing or malformed."""
-    found = value_at(body, "metadata", field)
-    return found if isinstance(found, Mapping) else {}
+    values = value_at(body, "metadata", field)
+    return values if isinstance(values, Mapping) else {}
 
 
 def key_of(body: Manifest) -> Key:

@@ -75,11 +75,19 @@ def _remedy(heading: str, sheet: Sheet) -> str:
     for option, words in _FOR_ALL_ROWS.items():
         if re.fullmatch(words, heading):
             return f"{option} sets this for all rows, so make one sheet for each value"
-    near = [name for name, words in _SIMILAR.items() if re.search(f"(?<![a-z])({words})(?![a-z])", heading)]
-    near += difflib.get_close_matches(heading, COLUMNS.keys() - REQUIRED, 1, 0.8)
-    near = [name for name in near if name in sheet.kind.columns]
-    if not near:
+    column = _similar_column(heading, sheet)
+    if column is None:
         return ""
-    if (column := near[0]) in filled_columns(sheet.rows) or " (column " in heading:
+    is_second_of_its_name = " (column " in heading
+    if column in filled_columns(sheet.rows) or is_second_of_its_name:
         return f"if it means {column}, move its values into the column {sheet.sources.get(column, column)}"
     return f"if it means {column}, add --column {shlex.quote(f'{column}={heading}')}"
+
+
+def _similar_column(heading: str, sheet: Sheet) -> str | None:
+    """Return the optional column of this kind of sheet that the heading most likely means, if any."""
+    similar = [
+        name for name, words in _SIMILAR.items() if re.search(f"(?<![a-z])({words})(?![a-z])", heading)
+    ]
+    similar += difflib.get_close_matches(heading, COLUMNS.keys() - REQUIRED, n=1, cutoff=0.8)
+    return next((name for name in similar if name in sheet.kind.columns), None)

@@ -76,32 +76,42 @@ def without_host_metadata(
     `floor` does. It is removed if the sheet has a column of that name: the column replaces it, and an empty
     cell gives no label. The `keys` of `--label` are removed too, since each Node supplies its own value.
     """
-    of_sheet = {key for row in rows for key, _ in label_cells(row, label_columns)}.union(keys)
+    replaced_keys = {key for row in rows for key, _ in label_cells(row, label_columns)}.union(keys)
     columns = filled_columns(rows)
     machine = pattern.machine
-    dropped = set()
-    own = set()
+    pairs_to_report = set()
+    removed_pairs = set()
     for place in _PLACES:
-        for key, value in (value_at(pattern.machine, *place.split(".")) or {}).items():
-            path = (*place.split("."), key)
-            if key in of_sheet or _is_own(pattern, path, value, columns):
-                machine = without(machine, *path)
-                own.add(f"{key}={value}")
-                if key not in of_sheet or place != _PLACES[0]:
-                    dropped.add(f"{key}={value}" + ("" if place == _PLACES[0] else f" in {place}"))
+        place_path = place.split(".")
+        for key, value in (value_at(pattern.machine, *place_path) or {}).items():
+            path = (*place_path, key)
+            if key not in replaced_keys and not _describes_only_its_host(pattern, path, value, columns):
+                continue
+            machine = without(machine, *path)
+            removed_pairs.add(f"{key}={value}")
+            if place != "metadata.labels":
+                pairs_to_report.add(f"{key}={value} in {place}")
+            elif key not in replaced_keys:
+                pairs_to_report.add(f"{key}={value}")
     remedy = "; set labels with --label or the column labels" if rows else ""
-    notes = [f"not copied: {listed(dropped, 20)}{remedy}"] if dropped else []
+    notes = [f"not copied: {listed(pairs_to_report, 20)}{remedy}"] if pairs_to_report else []
     spec = str(machine["spec"])
-    if left := [pair for pair in own if re.search(rf"\b{re.escape(pair)}(?![\w.-])", spec)]:
+    if still_in_spec := [
+        pair for pair in removed_pairs if re.search(rf"\b{re.escape(pair)}(?![\w.-])", spec)
+    ]:
         notes.append(
-            warning(f"the pattern's spec contains {listed(left)}, and so do the copies; remove it there")
+            warning(
+                f"the pattern's spec contains {listed(still_in_spec)}, and so do the copies; remove it there"
+            )
         )
     if kept := [f"{key}={value}" for key, value in machine["metadata"].get("labels", {}).items()]:
         notes.append(f"every machine gets the pattern's labels {listed(kept, 20)}")
     return attrs.evolve(pattern, machine=machine), notes
 
 
-def _is_own(pattern: FleetPattern, path: Sequence[str], value: str, columns: Collection[str]) -> bool:
+def _describes_only_its_host(
+    pattern: FleetPattern, path: Sequence[str], value: str, columns: Collection[str]
+) -> bool:
     """Whether a label or annotation of the template machine describes only its host, and must not be copied.
 
     That is so if its key names a place, a person or a GitOps tool, the sheet has a column for it, its value

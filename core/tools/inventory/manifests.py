@@ -35,31 +35,34 @@ def manifests_of(
     `file` names the sheet in problems.
     """
     rows = sheet.rows
-    made = []
+    row_machines = []
     problems = []
     if "namespace" not in pattern.machine["metadata"] and any("namespace" in row.cells for row in rows):
         remedy = "it is empty, unlike in other rows; fill it in, or set --namespace"
         problems += [_problem(file, row, "namespace", remedy) for row in rows if "namespace" not in row.cells]
     for row in rows:
-        values, refused = _values(row, sheet.kind)
+        values, refused = _parse_row(row, sheet.kind)
         values["programs"] = [*dict.fromkeys([*programs, *values.get("programs", ())])]
         values["labels"] = {**pattern.machine["metadata"].get("labels", {}), **labels_of(row, label_columns)}
         problems += [_problem(file, row, column, remedy) for column, remedy in refused]
         if not refused:
-            made.append((row, _machine(pattern, values)))
-    problems += _duplicates(made, file)
-    problems += _merged(rows, label_columns, file)
-    bad = {problem.line for problem in problems}
-    problems += _objections([(row, body) for row, body in made if row.line not in bad], file, allowed)
+            row_machines.append((row, _machine_of_row(pattern, values)))
+    problems += _duplicate_problems(row_machines, file)
+    problems += _collision_problems(rows, label_columns, file)
+    refused_lines = {problem.line for problem in problems}
+    problems += _lint_problems(
+        [(row, body) for row, body in row_machines if row.line not in refused_lines], file, allowed
+    )
     providers = [
         with_value(provider, "metadata.namespace", namespace) if namespace else provider
-        for namespace in dict.fromkeys(body["metadata"].get("namespace") for _, body in made)
+        for namespace in dict.fromkeys(body["metadata"].get("namespace") for _, body in row_machines)
         for provider in pattern.providers
     ]
-    return [*providers, *(body for _, body in made)], sorted(problems, key=lambda problem: problem.line)
+    machines = [body for _, body in row_machines]
+    return [*providers, *machines], sorted(problems, key=lambda problem: problem.line)
 
 
-def _values(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], list[tuple[str, str]]]:
+def _parse_row(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], list[tuple[str, str]]]:
     """Parse a row; return the value of each known column, and column and remedy for each refused cell."""
     values = {}
     refused = [
@@ -83,7 +86,7 @@ def _values(row: SheetRow, kind: SheetKind) -> tuple[dict[str, Any], list[tuple[
     return values, refused
 
 
-def _machine(pattern: FleetPattern, values: Mapping[str, Any]) -> Mapping[str, Any]:
+def _machine_of_row(pattern: FleetPattern, values: Mapping[str, Any]) -> Mapping[str, Any]:
     """Return a spreadsheet row's manifest: the template machine with the row's `values`, by column."""
     body = pattern.machine
     for name, value in values.items():
@@ -92,30 +95,35 @@ def _machine(pattern: FleetPattern, values: Mapping[str, Any]) -> Mapping[str, A
     if pattern.is_plain:
         return for_node(body, values["name"])
     # Without sudo, only root can install the Node.
-    return (
-        with_value(body, f"{HOST}.useSudo", value=True) if values.get("ssh_user", "root") != "root" else body
-    )
+    if values.get("ssh_user", "root") != "root":
+        return with_value(body, f"{HOST}.useSudo", value=True)
+    return body
 
 
-def _duplicates(made: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str) -> Iterator[Problem]:
+def _duplicate_problems(
+    row_machines: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str
+) -> Iterator[Problem]:
     """Yield a problem for each row that repeats the Node, the name or the address of an earlier row.
 
-    `made` has each spreadsheet row with the machine that was made from it.
+    `row_machines` has each spreadsheet row with the machine that was made from it.
     """
     seen: dict[tuple[object, ...], int] = {}
-    for row, body in made:
+    for row, body in row_machines:
         metadata = body["metadata"]
         if "node" in body["spec"]:
             keys = [("name", host_of(body))]
         else:
             keys = [("name", f"{metadata.get('namespace')}/{metadata['name']}"), ("address", host_of(body))]
-        for key in keys:
-            if (first := seen.setdefault(key, row.line)) != row.line:
-                remedy = f"line {first} has the same {key[0]}; correct or delete one of the rows"
-                yield _problem(file, row, key[0], remedy)
+        for column, value in keys:
+            first_line = seen.setdefault((column, value), row.line)
+            if first_line != row.line:
+                remedy = f"line {first_line} has the same {column}; correct or delete one of the rows"
+                yield _problem(file, row, column, remedy)
 
 
-def _merged(rows: Sequence[SheetRow], label_columns: Sequence[str], file: str) -> Iterator[Problem]:
+def _collision_problems(
+    rows: Sequence[SheetRow], label_columns: Sequence[str], file: str
+) -> Iterator[Problem]:
     """Yield a problem for each cell that differs from an earlier one, but gives the same label or namespace.
 
     For example, `Büro 2` and `Buro-2` would silently become one value.
@@ -136,27 +144,31 @@ def _merged(rows: Sequence[SheetRow], label_columns: Sequence[str], file: str) -
                 yield Problem(file=file, line=row.line, object="", field=key, value=text, remedy=remedy)
 
 
-def _objections(
-    made: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str, allowed: AllowedGroups
+def _lint_problems(
+    row_machines: Sequence[tuple[SheetRow, Mapping[str, Any]]], file: str, allowed: AllowedGroups
 ) -> Iterator[Problem]:
     """Lint the rows' machines, and yield the errors, and the warnings about cell values, as problems.
 
-    `made` has each spreadsheet row with its machine. The row's line serves as the machine's file name, so
-    that each finding can be traced back to its row.
+    The row's line serves as the machine's file name, so that each finding can be traced back to its row.
     """
-    rows = {str(row.line): row for row, _ in made}
-    documents = [Document(body, Origin(file=str(row.line))) for row, body in made]
+    rows = {str(row.line): row for row, _ in row_machines}
+    documents = [Document(body, Origin(file=str(row.line))) for row, body in row_machines]
     for finding in lint(Fleet.from_documents(documents, allowed=allowed)):
         row = rows[finding.file]
         field = finding.field.partition("[")[0]
-        name = next(
-            (name for name, column in COLUMNS.items() if f"{field}.".startswith(f"{column.field}.")),
-            "name" if field == "spec.node.name" else field,
-        )
+        name = _column_of_field(field)
         if finding.level is Level.ERROR or (finding.level is Level.WARNING and name in row.cells):
             yield Problem(
                 file=file, line=row.line, object="", field=name, value=finding.value, remedy=finding.text
             )
+
+
+def _column_of_field(field: str) -> str:
+    """Return the column that sets this field of a machine; without one, the field itself."""
+    for name, column in COLUMNS.items():
+        if f"{field}.".startswith(f"{column.field}."):
+            return name
+    return "name" if field == "spec.node.name" else field
 
 
 def node_problems(

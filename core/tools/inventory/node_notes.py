@@ -17,6 +17,7 @@ from fivespot.core.text import counted, listed, warning
 from fivespot.core.tools.inventory.nodes import machine_name
 
 _PODS: Final = 10
+_LIST_PODS: Final = "kubectl get pods -A --field-selector spec.nodeName="
 _CONSENT_FOLLOWS: Final = "5-Spot touches a Node only after this consent:"
 
 
@@ -56,28 +57,39 @@ def drain_notes(
     if not nodes:
         return []
     notes = []
-    empty = []
-    command = "kubectl get pods -A --field-selector spec.nodeName="
-    for node, found in pods.items():
-        see = f"; see `{command}{node}`"
-        if found is None:
-            notes.append(warning(f"5-Spot will evict the pods of {node}, which could not be read{see}"))
-        elif evicted := {it.key: it for it in found if has_to_go(it) and not it.skips_drain}:
-            bare = [name for name, pod in evicted.items() if not pod.owner]
-            lost = f"; no controller replaces {listed(bare, _PODS)}" if bare else ""
-            more_pods = see if len(evicted) > _PODS else ""
-            named = listed(evicted, _PODS) + lost + more_pods
-            notes.append(warning(f"5-Spot will evict these pods from {node}: {named}"))
+    empty_nodes = []
+
+    for node, node_pods in pods.items():
+        if text := _eviction_text(node, node_pods):
+            notes.append(warning(text))
         else:
-            empty.append(node)
-    if empty:
-        notes.append(f"no pod is to be evicted now from {listed(empty, 20)}")
-    if more := sum(not is_closed(node) for node in nodes) - len(pods):
+            empty_nodes.append(node)
+    if empty_nodes:
+        notes.append(f"no pod is to be evicted now from {listed(empty_nodes, 20)}")
+    if unread_count := sum(not is_closed(node) for node in nodes) - len(pods):
         notes.append(
-            warning(f"5-Spot will evict any pods of {counted(more, 'more Node')}; see `{command}NAME`")
+            warning(
+                f"5-Spot will evict any pods of {counted(unread_count, 'more Node')}; see `{_LIST_PODS}NAME`"
+            )
         )
     when = "as soon as the Node consents, and later outside its hours" if at_once else "outside its hours"
     return [f"5-Spot closes a Node and drains it {when}; static pods and those of DaemonSets stay", *notes]
+
+
+def _eviction_text(node: str, pods: Sequence[PodView] | None) -> str:
+    """Name the pods that a drain evicts from the Node; empty if there are none. None means unread pods."""
+    see_pods = f"; see `{_LIST_PODS}{node}`"
+    if pods is None:
+        return f"5-Spot will evict the pods of {node}, which could not be read{see_pods}"
+    evicted = {pod.key: pod for pod in pods if has_to_go(pod) and not pod.skips_drain}
+    if not evicted:
+        return ""
+    text = f"5-Spot will evict these pods from {node}: {listed(evicted, _PODS)}"
+    if without_controller := [name for name, pod in evicted.items() if not pod.owner]:
+        text += f"; no controller replaces {listed(without_controller, _PODS)}"
+    if len(evicted) > _PODS:
+        text += see_pods
+    return text
 
 
 def consent_notes(

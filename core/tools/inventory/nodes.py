@@ -36,9 +36,8 @@ def lendable(nodes: Sequence[NodeView]) -> tuple[list[NodeView], list[str]]:
     refused = [why for node in ordered if (why := why_never_lent(node))]
     if len(refused) == len(nodes):
         raise FivespotError(f"no Node of --nodes can be lent: {refused[0]}")
-    return [node for node in ordered if not why_never_lent(node)], [
-        warning(f"left out: {why}") for why in refused
-    ]
+    accepted = [node for node in ordered if not why_never_lent(node)]
+    return accepted, [warning(f"left out: {why}") for why in refused]
 
 
 def for_node(machine: Manifest, node: str) -> Manifest:
@@ -68,12 +67,15 @@ def with_node_labels(
     Raises:
         FivespotError: none of the machines' Nodes has one of the keys.
     """
-    labels = {name: nodes.get(name, {}) for name in map(host_of, machines)}
+    labels_by_host = {name: nodes.get(name, {}) for name in map(host_of, machines)}
     notes = []
     for key in keys:
-        lacking = [name for name, its in labels.items() if key not in its]
-        if len(lacking) == len(labels):
-            known = listed({other for its in labels.values() for other in its}, NAMED) or "none"
+        lacking = [name for name, its_labels in labels_by_host.items() if key not in its_labels]
+        if len(lacking) == len(labels_by_host):
+            known = (
+                listed({other for its_labels in labels_by_host.values() for other in its_labels}, NAMED)
+                or "none"
+            )
             raise FivespotError(f"--label {key}: no column and no Node has this name; the Nodes have {known}")
         if lacking:
             notes.append(
@@ -83,7 +85,8 @@ def with_node_labels(
             )
     labelled = []
     for machine in machines:
-        copied = {key: labels[host_of(machine)][key] for key in keys if key in labels[host_of(machine)]}
+        node_labels = labels_by_host[host_of(machine)]
+        copied = {key: node_labels[key] for key in keys if key in node_labels}
         own = machine["metadata"].get("labels", {})
         labelled.append(with_value(machine, "metadata.labels", {**own, **copied}) if copied else machine)
     return labelled, notes
@@ -95,5 +98,5 @@ def program_mistake(machine: Mapping[str, Any], allowed: AllowedGroups) -> Findi
     `5spot init` checks this before it copies the machine for each host.
     """
     findings = lint(Fleet.from_documents([Document(machine, Origin(file=""))], allowed=allowed))
-    about = (it for it in findings if it.field.startswith("spec.killIfCommands"))
-    return next((it for it in about if it.level is not Level.NOTE), None)
+    about_programs = (finding for finding in findings if finding.field.startswith("spec.killIfCommands"))
+    return next((finding for finding in about_programs if finding.level is not Level.NOTE), None)

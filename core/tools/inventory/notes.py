@@ -25,7 +25,9 @@ _USUAL_USER: Final = re.compile(r"[a-z_][a-z0-9_.@-]*(?<!\.)")
 
 def line_notes(sheet: Sheet) -> list[str]:
     """Return notes that list the lines of the sheet which gave no machine, one note for each reason."""
-    notes = {why: f"no machine from {_lines(lines)}: {why.value}" for why, lines in sheet.left_out.items()}
+    notes = {
+        why: f"no machine from {_line_ranges(lines)}: {why.value}" for why, lines in sheet.left_out.items()
+    }
     return [note if why is LeftOut.HEADER else warning(note) for why, note in notes.items()]
 
 
@@ -38,7 +40,7 @@ def unprotected_notes(rows: Sequence[SheetRow], pattern: Mapping[str, Any]) -> l
     lines = [row.line for row in rows if not program_entries(row.cells.get("programs", ""))]
     if not lines or agent_note(pattern):
         return []
-    which = "no machine has a program" if len(lines) == len(rows) else f"no program in {_lines(lines)}"
+    which = "no machine has a program" if len(lines) == len(rows) else f"no program in {_line_ranges(lines)}"
     remedy = "fill in the column programs, or add --on-unlock"
     return [warning(f"{which}, so these hosts stay lent while their owners work; {remedy}")]
 
@@ -54,7 +56,10 @@ def replacement_notes(
     notes = []
     for name, option in options.items():
         column = COLUMNS[name]
-        if name in (*REQUIRED, "labels") or (given := value_at(pattern, *column.field.split("."))) is None:
+        if name in (*REQUIRED, "labels"):
+            continue
+        given = value_at(pattern, *column.field.split("."))
+        if given is None:
             continue
         values = {row.line: column.read(row.cells[name]) for row in rows if name in row.cells}
         if isinstance(given, list):
@@ -63,11 +68,13 @@ def replacement_notes(
         else:
             lines = [line for line, value in values.items() if value != given]
         if lines:
-            notes.append(warning(f"the column {name} replaces {shown(given)} of {option} in {_lines(lines)}"))
+            notes.append(
+                warning(f"the column {name} replaces {shown(given)} of {option} in {_line_ranges(lines)}")
+            )
     return notes
 
 
-def _lines(numbers: Sequence[int]) -> str:
+def _line_ranges(numbers: Sequence[int]) -> str:
     """Format sorted line numbers with ranges: `lines 2, 5-7` for 2, 5, 6 and 7."""
     known = set(numbers)
     firsts = (number for number in numbers if number - 1 not in known)
@@ -82,10 +89,15 @@ def cell_notes(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> list[s
     The rows must be valid.
     """
     cases: dict[str, dict[str, None]] = defaultdict(dict)
-    findings = _renamed(rows), _labels(rows, label_columns), _doubtful(rows, label_columns), _programs(rows)
+    findings = (
+        _renamed_cases(rows),
+        _label_cases(rows, label_columns),
+        _doubtful_cases(rows, label_columns),
+        _program_cases(rows),
+    )
     for topic, case in chain(*findings):
         cases[topic][case] = None
-    return [_with_cases(topic, list(found)) for topic, found in cases.items()]
+    return [_with_cases(topic, list(topic_cases)) for topic, topic_cases in cases.items()]
 
 
 def _with_cases(topic: str, cases: Sequence[str]) -> str:
@@ -96,17 +108,21 @@ def _with_cases(topic: str, cases: Sequence[str]) -> str:
     return WarningText(note) if isinstance(topic, WarningText) else note
 
 
-def _renamed(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
+def _renamed_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
     """Yield topic and example of a note for each cell that was changed to make a valid Kubernetes name."""
     for column in ("name", "namespace", "ssh_secret"):
         for row in rows:
-            if (cell := row.cells.get(column)) and (name := as_name(cell)) != cell:
+            cell = row.cells.get(column)
+            if not cell:
+                continue
+            name = as_name(cell)
+            if name != cell:
                 # Changes of case are many, and must not hide the others.
                 topic = "in lower case" if name == cell.lower() else "renamed"
                 yield f"{column} {topic}", f"{shown(cell)} to {name}"
 
 
-def _labels(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[str, str]]:
+def _label_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[str, str]]:
     """Yield topic and example of a note for each label of a sheet that may not be what its author expects.
 
     That is a renamed key or value, an empty cell, a placeholder such as `TBD`, a value that the column
@@ -118,7 +134,7 @@ def _labels(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[
     spellings: dict[tuple[str, str], str] = {}
     for row in rows:
         pairs = label_cells(row, label_columns)
-        last = {key: text for key, text in pairs if is_label(text)}
+        final_texts = {key: text for key, text in pairs if is_label(text)}
         for key in map(label_key, label_columns):
             if key not in dict(pairs):
                 yield f"no label {key}, so -l misses these machines; empty cells", f"line {row.line}"
@@ -127,7 +143,7 @@ def _labels(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[
             value = as_label(text)
             if not is_label(text):
                 yield f"placeholders that set no label {key}", case
-            elif last[key] != text:
+            elif final_texts[key] != text:
                 yield warning(f"the column labels replaces {key}"), case
             elif is_placeholder(text):
                 yield f"label {key} looks like a placeholder", case
@@ -138,14 +154,15 @@ def _labels(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[
                     yield f"values of {key} that -l tells apart", f"{first} and {value}"
 
 
-def _doubtful(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[str, str]]:
+def _doubtful_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterator[tuple[str, str]]:
     """Yield topic and case for each label, SSH user or address that is accepted, but looks wrong."""
     for row in rows:
         for key, text in label_cells(row, label_columns):
             if re.fullmatch("[0-9]+[.,]0+", text):
                 topic = f"label {key} keeps its decimal places, so -l with a whole number misses it"
                 yield topic, f"{shown(text)} in line {row.line}"
-        if not _USUAL_USER.fullmatch(cell := row.cells.get("ssh_user", "root")):
+        cell = row.cells.get("ssh_user", "root")
+        if not _USUAL_USER.fullmatch(cell):
             yield (
                 warning("user names that are unusual on Linux; check them"),
                 f"{shown(cell)} in line {row.line}",
@@ -155,7 +172,7 @@ def _doubtful(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iterato
             yield warning("addresses read as host names; check them"), f"{shown(cell)} in line {row.line}"
 
 
-def _programs(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
+def _program_cases(rows: Sequence[SheetRow]) -> Iterator[tuple[str, str]]:
     """Yield topic and example of a warning for each entry in the column `programs` that may be no program.
 
     That is a word such as `yes` or `TBD`, or a list without separators. The owner's real programs would then

@@ -65,20 +65,20 @@ class FleetPattern:
     @property
     def unshared(self) -> list[str]:
         """The fields of the spec, except those that name the host, in which the file's machines differ."""
-        own, *others = map(_settings, (self.machine, *self.others))
+        own, *others = map(_settings_by_path, (self.machine, *self.others))
         return sorted({path for one in others for path in own | one if own.get(path) != one.get(path)})
 
 
-def _settings(machine: Mapping[str, Any]) -> dict[str, Any]:
+def _settings_by_path(machine: Mapping[str, Any]) -> dict[str, Any]:
     """Return the values of a machine's spec by their paths, without those that name its host.
 
     `5spot init` compares these to find the settings in which the machines of a template file differ.
     """
     spec = full_spec(machine)
     host = value_at(machine, *HOST.split(".")) or {}
-    return {f"spec.{key}": it for key, it in spec.items() if key not in ("infrastructureSpec", "node")} | {
-        f"{HOST}.{key}": it for key, it in host.items() if key not in ("address", "providerID")
-    }
+    spec_settings = {f"spec.{key}": spec[key] for key in spec if key not in ("infrastructureSpec", "node")}
+    host_settings = {f"{HOST}.{key}": host[key] for key in host if key not in ("address", "providerID")}
+    return spec_settings | host_settings
 
 
 def default_pattern(cluster: str | None, timezone: str) -> FleetPattern:
@@ -86,13 +86,13 @@ def default_pattern(cluster: str | None, timezone: str) -> FleetPattern:
 
     The machine joins `cluster` through k0smotron. Without a cluster, it lends a plain Node.
     """
-    of_schedule = {"apiVersion": TIME_BASED.api_version, "kind": TIME_BASED.name}
+    schedule_type = {"apiVersion": TIME_BASED.api_version, "kind": TIME_BASED.name}
     windows = [
         {"days": ["mon-fri"], "start": "19:00", "end": "07:00"},
         {"days": ["sat-sun"], "start": "07:00", "end": "07:00"},
     ]
-    schedule = {**of_schedule, "name": _SCHEDULE}
-    joining = {
+    schedule = {**schedule_type, "name": _SCHEDULE}
+    cluster_api_spec = {
         "clusterName": cluster,
         "schedule": schedule,
         "bootstrapSpec": {
@@ -111,11 +111,13 @@ def default_pattern(cluster: str | None, timezone: str) -> FleetPattern:
             "apiVersion": SCHEDULED_MACHINE.api_version,
             "kind": SCHEDULED_MACHINE.name,
             "metadata": {"name": "desk"},
-            "spec": joining if cluster is not None else {"node": {"name": "desk"}, "schedule": schedule},
+            "spec": cluster_api_spec
+            if cluster is not None
+            else {"node": {"name": "desk"}, "schedule": schedule},
         },
         (
             {
-                **of_schedule,
+                **schedule_type,
                 "metadata": {"name": _SCHEDULE},
                 "spec": {"timezone": timezone, "windows": windows},
             },
@@ -130,13 +132,15 @@ def with_schedule_name(pattern: FleetPattern, name: str) -> FleetPattern:
         FivespotError: a member of that schedule has this kind and name.
     """
     kind = pattern.machine["spec"]["schedule"]["kind"]
-    if any((it["kind"], it["metadata"]["name"]) == (kind, name) for it in pattern.providers[1:]):
+    if any(
+        (provider["kind"], provider["metadata"]["name"]) == (kind, name) for provider in pattern.providers[1:]
+    ):
         raise FivespotError(f"--schedule: the file of --like has another {kind} {name}; choose a new name")
     return attrs.evolve(
         pattern,
         machine=with_value(pattern.machine, "spec.schedule.name", name),
         providers=(
-            *(with_value(it, "metadata.name", name) for it in pattern.providers[:1]),
+            *(with_value(provider, "metadata.name", name) for provider in pattern.providers[:1]),
             *pattern.providers[1:],
         ),
     )
@@ -158,7 +162,7 @@ def pattern_in(
         raise FivespotError(f"{file} has no ScheduledMachine; --like needs one as the pattern")
     machine, *others = machines
     is_plain = bool(machine["spec"].get("node"))
-    if for_nodes not in (None, is_plain):
+    if for_nodes is not None and for_nodes != is_plain:
         remedy = (
             "has no spec.node; with --nodes, --like needs a machine that has it"
             if for_nodes
@@ -170,22 +174,30 @@ def pattern_in(
             f"{file}: {machine['metadata']['name']} has no spec.infrastructureSpec.spec.address; "
             "--like needs a machine that names its host there"
         )
-    namespace = machine["metadata"].get("namespace") or DEFAULT_NAMESPACE
-    schedule = machine["spec"]["schedule"]
-    unused = {(one.kind, one.name): one for one in fleet.providers if one.namespace == namespace}
-    wanted = [(schedule["kind"], schedule["name"])]
-    providers = []
-    while wanted:
-        if (provider := unused.pop(wanted.pop(), None)) is not None:
-            providers.append(_manifest(provider.body))
-            if provider.kind == COMPOSITE.name:
-                wanted += [(one.kind, one.name) for one in read_composite(provider.body["spec"]).references]
+    providers = _providers_of(machine, fleet)
     if any(OVERRIDE_OF in one["metadata"].get("labels", {}) for one in providers):
         raise FivespotError(
             f"{file}: {machine['metadata']['name']}: spec.schedule names its own override; "
             "name the usual schedule there, or put another machine first"
         )
-    return FleetPattern(_manifest(machine), tuple(providers), tuple(others))
+    return FleetPattern(_portable_manifest(machine), tuple(providers), tuple(others))
+
+
+def _providers_of(machine: Mapping[str, Any], fleet: Fleet) -> list[dict[str, Any]]:
+    """Return the manifests of the machine's schedule and of all its members, as far as `fleet` has them."""
+    namespace = machine["metadata"].get("namespace") or DEFAULT_NAMESPACE
+    schedule = machine["spec"]["schedule"]
+    unvisited = {(one.kind, one.name): one for one in fleet.providers if one.namespace == namespace}
+    to_visit = [(schedule["kind"], schedule["name"])]
+    providers = []
+    while to_visit:
+        provider = unvisited.pop(to_visit.pop(), None)
+        if provider is None:
+            continue
+        providers.append(_portable_manifest(provider.body))
+        if provider.kind == COMPOSITE.name:
+            to_visit += [(one.kind, one.name) for one in read_composite(provider.body["spec"]).references]
+    return providers
 
 
 def without_state(pattern: FleetPattern) -> tuple[FleetPattern, list[str]]:
@@ -222,18 +234,18 @@ def dropped_annotations(body: Mapping[str, Any]) -> set[str]:
 
     kubectl's last-applied annotation is not worth a note, and is left out.
     """
-    copied = _manifest(body)["metadata"].get("annotations", ())
+    copied = _portable_manifest(body)["metadata"].get("annotations", ())
     return set(body["metadata"].get("annotations") or ()) - {LAST_APPLIED, *copied}
 
 
-def _manifest(body: Mapping[str, Any]) -> dict[str, Any]:
+def _portable_manifest(body: Mapping[str, Any]) -> dict[str, Any]:
     """Return an object without its state in a cluster, such as a status, an override or a hold."""
     metadata = {
         key: body["metadata"][key] for key in ("name", "namespace", "labels") if body["metadata"].get(key)
     }
     annotations = (body["metadata"].get("annotations") or {}).items()
-    if of_calendar := {key: value for key, value in annotations if key.startswith(CALENDAR)}:
-        metadata["annotations"] = of_calendar
+    if calendar_annotations := {key: value for key, value in annotations if key.startswith(CALENDAR)}:
+        metadata["annotations"] = calendar_annotations
     return {
         "apiVersion": body["apiVersion"],
         "kind": body["kind"],

@@ -24,8 +24,10 @@ def duration_text(span: timedelta) -> str:
     seconds = span.total_seconds()
     if seconds % 1 or seconds > LIMIT_SECONDS:
         raise InvalidSpec("", span, f"write {_DURATION}")
-    size, unit = next(it for it in ((3600, "h"), (60, "m"), (1, "s")) if seconds % it[0] == 0)
-    return f"{int(seconds) // size}{unit}"
+    for unit_seconds, unit in ((3600, "h"), (60, "m")):
+        if seconds % unit_seconds == 0:
+            return f"{int(seconds) // unit_seconds}{unit}"
+    return f"{int(seconds)}s"
 
 
 def rejoin_field(text: str) -> dict[str, str]:
@@ -51,13 +53,13 @@ def with_reclaim(machine: Mapping[str, Any], fields: Mapping[str, Any]) -> dict[
     Setting `rejoin` or `rejoinAfter` removes the other one.
     """
     replaced = _REJOIN_FIELDS if fields.keys() & _REJOIN_FIELDS else ()
-    others = {key: value for key, value in _reclaim(machine).items() if key not in replaced}
+    others = {key: value for key, value in _reclaim_spec(machine).items() if key not in replaced}
     return with_value(machine, "spec.reclaim", {**others, **fields})
 
 
 def waits_for_owner(machine: Mapping[str, Any]) -> bool:
     """Whether the manifest has `spec.reclaim.awayFor`, so that its Node opens only when the owner is away."""
-    return AWAY_FOR.field in _reclaim(machine)
+    return AWAY_FOR.field in _reclaim_spec(machine)
 
 
 def agent_note(machine: Mapping[str, Any], *, has_programs: bool = False) -> str:
@@ -65,7 +67,7 @@ def agent_note(machine: Mapping[str, Any], *, has_programs: bool = False) -> str
 
     `has_programs` says that the sheet adds programs to the machine.
     """
-    events = events_of(it for it in TRIGGERS if _reclaim(machine).get(it.field))
+    events = events_of(trigger for trigger in TRIGGERS if _reclaim_spec(machine).get(trigger.field))
     if has_programs or machine["spec"].get("killIfCommands"):
         return f"{' and '.join(('programs', *events))} give a host back only if it runs the node agent"
     return f"{' or '.join(events)} gives a host back only if it runs the node agent" if events else ""
@@ -81,14 +83,14 @@ def plain_node_notes(machine: Mapping[str, Any], *, has_programs: bool) -> list[
 
 def owner_first_notes(machine: Mapping[str, Any]) -> list[str]:
     """Return a note on how to install the agent for `ownerFirst`; none if that field is not set."""
-    if not _reclaim(machine).get("ownerFirst"):
+    if not _reclaim_spec(machine).get("ownerFirst"):
         return []
     return ["for ownerFirst, an agent that you install by hand needs: 5spot-agent install --owner-first"]
 
 
 def _hold_notes(machine: Mapping[str, Any]) -> list[str]:
     """Return notes on when a reclaimed machine is lent again, and on which holds only a person can end."""
-    reclaim = _reclaim(machine)
+    reclaim = _reclaim_spec(machine)
     rejoins = any(reclaim.get(key) for key in _REJOIN_FIELDS)
     stays = f"stays out until `5spot reclaim release`, unless you add --rejoin {_NEXT_WINDOW}"
     if not waits_for_owner(machine):
@@ -97,14 +99,15 @@ def _hold_notes(machine: Mapping[str, Any]) -> list[str]:
         "a Node opens, also after a reclaim, when its agent reports that the owner has been away for "
         f"{reclaim[AWAY_FOR.field]}; without an agent, it stays closed"
     )
-    blind = f"the owner is away while no listed program runs, even at the desk; {UNLOCK.option} changes that"
+    notes = [opens]
+    if not any(reclaim.get(trigger.field) for trigger in TRIGGERS):
+        notes.append(
+            f"the owner is away while no listed program runs, even at the desk; {UNLOCK.option} changes that"
+        )
     by_hand = "follows the rule to rejoin instead" if rejoins else stays
-    return [
-        opens,
-        *([] if any(reclaim.get(it.field) for it in TRIGGERS) else [blind]),
-        f"a machine that is reclaimed by hand {by_hand}",
-    ]
+    notes.append(f"a machine that is reclaimed by hand {by_hand}")
+    return notes
 
 
-def _reclaim(machine: Mapping[str, Any]) -> Mapping[str, Any]:
+def _reclaim_spec(machine: Mapping[str, Any]) -> Mapping[str, Any]:
     return machine["spec"].get("reclaim") or {}

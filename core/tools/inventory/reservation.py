@@ -14,14 +14,14 @@ SIZE: Final = re.compile(r"(?=[0.]*[1-9])[0-9]{1,7}(\.[0-9]{1,3})?[MGT]i?")
 
 _FLAG: Final = "system-reserved"
 _K0S_FLAG: Final = "--kubelet-extra-args"
-_LISTS: Final = {
+_FLAG_FIELDS: Final = {
     "K0sWorkerConfig": "args",
     "KubeadmConfig": "joinConfiguration.nodeRegistration.kubeletExtraArgs",
     "RKE2Config": "agentConfig.kubelet.extraArgs",
     "KThreesConfig": "agentConfig.kubeletArgs",
 }
 """For each bootstrap kind, the field of its spec with the kubelet's flags."""
-_PRESENT: Final = re.compile(rf"{_FLAG}=([\w=,.-]*)")
+_FLAG_WITH_VALUE: Final = re.compile(rf"{_FLAG}=([\w=,.-]*)")
 
 
 def with_reservation(machine: Mapping[str, Any], sizes: Mapping[str, str]) -> Mapping[str, Any]:
@@ -34,42 +34,43 @@ def with_reservation(machine: Mapping[str, Any], sizes: Mapping[str, str]) -> Ma
     """
     bootstrap = machine["spec"]["bootstrapSpec"]
     kind = bootstrap["kind"]
-    path = f"spec.bootstrapSpec.spec.{_LISTS.get(kind)}"
+    path = f"spec.bootstrapSpec.spec.{_FLAG_FIELDS.get(kind)}"
     if kind == "KubeadmConfig" and bootstrap["apiVersion"].endswith("/v1beta1"):
-        flags = _with_key(machine, path, sizes)
-    elif kind in _LISTS and (present := list_at(machine, path)) is not None:
-        flags = _with_entry(kind, present, sizes)
+        flags = _flag_mapping_with_reservation(machine, path, sizes)
+    elif kind in _FLAG_FIELDS and (present := list_at(machine, path)) is not None:
+        flags = _flag_list_with_reservation(kind, present, sizes)
     else:
         flags = None
     # A flag would replace the reservations in a file of the kubelet.
     if flags is None or "systemReserved" in str(bootstrap):
         raise FivespotError(
             f"{machine['metadata']['name']}: spec.bootstrapSpec: cannot add a reservation to this {kind}; "
-            f"in the file of --like, give the kubelet --{_FLAG}={_merged('', sizes)}, "
+            f"in the file of --like, give the kubelet --{_FLAG}={_reserved_value('', sizes)}, "
             "and remove --reserve-memory and --reserve-disk"
         )
     return with_value(machine, path, flags)
 
 
-def _merged(present: object, sizes: Mapping[str, str]) -> str:
+def _reserved_value(present: object, sizes: Mapping[str, str]) -> str:
     """Return the value of `--system-reserved`, `present`, with `sizes` added or replaced."""
     kept = [pair for pair in str(present or "").split(",") if pair and pair.partition("=")[0] not in sizes]
     return ",".join([*kept, *(f"{resource}={size}" for resource, size in sizes.items())])
 
 
-def _with_key(body: Any, path: str, sizes: Mapping[str, str]) -> Any:
+def _flag_mapping_with_reservation(body: Any, path: str, sizes: Mapping[str, str]) -> Any:
     """Return the mapping of kubelet flags at `path`, with the reservation; None if it is no mapping.
 
     A KubeadmConfig of v1beta1 has its flags as a mapping. `sizes` has the quantity of each resource to
     reserve for the owner.
     """
     for key in path.split("."):
-        if not isinstance(body := body.get(key) or {}, Mapping):
+        body = body.get(key) or {}
+        if not isinstance(body, Mapping):
             return None
-    return {**body, _FLAG: _merged(body.get(_FLAG), sizes)}
+    return {**body, _FLAG: _reserved_value(body.get(_FLAG), sizes)}
 
 
-def _with_entry(kind: str, entries: list[Any], sizes: Mapping[str, str]) -> list[Any] | None:
+def _flag_list_with_reservation(kind: str, entries: list[Any], sizes: Mapping[str, str]) -> list[Any] | None:
     """Return the list of kubelet flags with `sizes` in `--system-reserved`; None if that is not safe.
 
     `kind` is the bootstrap kind, which decides how a flag is written. If the flag is repeated, only the last
@@ -78,13 +79,13 @@ def _with_entry(kind: str, entries: list[Any], sizes: Mapping[str, str]) -> list
     for index, entry in reversed(list(enumerate(entries))):
         changed: object
         if isinstance(entry, Mapping) and entry.get("name") == _FLAG:
-            changed = {**entry, "value": _merged(entry.get("value"), sizes)}
-        elif isinstance(entry, str) and (found := _PRESENT.search(entry)):
-            changed = f"{entry[: found.start(1)]}{_merged(found[1], sizes)}{entry[found.end() :]}"
+            changed = {**entry, "value": _reserved_value(entry.get("value"), sizes)}
+        elif isinstance(entry, str) and (match := _FLAG_WITH_VALUE.search(entry)):
+            changed = f"{entry[: match.start(1)]}{_reserved_value(match[1], sizes)}{entry[match.end() :]}"
         else:
             continue
         return [*entries[:index], changed, *entries[index + 1 :]]
-    value = _merged("", sizes)
+    value = _reserved_value("", sizes)
     if kind == "KubeadmConfig":
         return [*entries, {"name": _FLAG, "value": value}]
     if kind != "K0sWorkerConfig":

@@ -131,61 +131,84 @@ def read_sheet(
         raise BadSheet(located(file, 0, f"it holds more than {MAX_BYTES // 2**20} MiB; split it"))
     lines = io.StringIO(_INVISIBLE.sub("", office_text(data)), newline=None).readlines()
     skipped, delimiter = _find_header(lines, file, mapped, kind)
-    first, *records = islice(_records(lines, skipped, delimiter, file), MAX_ROWS + 2)
+    header_record, *records = islice(_records(lines, skipped, delimiter, file), MAX_ROWS + 2)
     if len(records) > MAX_ROWS:
         raise BadSheet(located(file, 0, f"it has more than {MAX_ROWS:,} rows; split it"))
-    header = _headings(first)
-    free = set(header).difference(used, mapped.values())
-    unnamed = [name for name in SPELLINGS if name in kind.columns and name not in header]
-    spelt = {name: it for name in unnamed for it in SPELLINGS[name] if it in free}
-    sources = spelt | _sources(header, mapped, kind)
-    if twice := [name for name in (sources.get(one, one) for one in used) if header.count(name) > 1]:
-        raise BadSheet(located(file, first.line, f"two columns are called {twice[0]}; rename one"))
-    places = _places(header, sources)
-    marked = _comment_columns(records, places)
+    header = _headings(header_record)
+    sources = _other_spellings(header, mapped, used, kind) | _source_headings(header, mapped, kind)
+    used_headings = (sources.get(column, column) for column in used)
+    if twice := [heading for heading in used_headings if header.count(heading) > 1]:
+        raise BadSheet(located(file, header_record.line, f"two columns are called {twice[0]}; rename one"))
+    indexes = _column_indexes(header, sources)
+    comment_columns = _comment_columns(records, indexes)
+    is_host = _row_test(indexes, len(header), kind)
     rows: list[SheetRow] = []
     left_out: dict[LeftOut, list[int]] = {reason: [] for reason in LeftOut}
     left_out[LeftOut.TITLE] += (n for n, text in enumerate(lines[:skipped], 1) if re.search(r"\w", text))
-    for record in (first, *records):
-        is_comment = record is not first and any(_is_comment(record.cell(index)) for index in marked)
-        if fault := _stray_quote(
-            record,
-            delimiter,
-            len(header),
-            _row_test(places, len(header), kind),
-            is_no_host=is_comment or record is first,
-        ):
+    for record in (header_record, *records):
+        is_comment = record is not header_record and any(
+            _is_comment(record.cell(index)) for index in comment_columns
+        )
+        is_no_host = is_comment or record is header_record
+        if fault := _stray_quote_error(record, delimiter, len(header), is_host, is_no_host=is_no_host):
             raise BadSheet(located(file, record.line, fault))
         left_out[LeftOut.CONTINUED] += record.later_lines
         if is_comment:
             left_out[LeftOut.COMMENT].append(record.line)
-        elif not _is_header(headings := _headings(record), header, places, mapped, kind):
-            cells = {name: _decoded(cell) for name, index in places.items() if (cell := record.cell(index))}
-            rows.append(SheetRow(record.line, cells, tuple(filter(None, record.cells[len(header) :]))))
+            continue
+        headings = _headings(record)
+        if not _is_header(headings, header, indexes, mapped, kind):
+            rows.append(_sheet_row(record, indexes, len(header)))
         elif any(one != other for one, other in zip_longest(headings, header, fillvalue="")):
-            remedy = f"this header differs from that of line {first.line}; keep one table in each file"
+            remedy = (
+                f"this header differs from that of line {header_record.line}; keep one table in each file"
+            )
             raise BadSheet(located(file, record.line, remedy))
-        elif record is not first:
+        elif record is not header_record:
             left_out[LeftOut.HEADER].append(record.line)
     if not rows:
-        but = " that is not commented out" if left_out[LeftOut.COMMENT] else ""
+        qualifier = " that is not commented out" if left_out[LeftOut.COMMENT] else ""
         raise BadSheet(
-            located(file, first.line, f"there is no row below the header{but}; add one for each host")
+            located(
+                file,
+                header_record.line,
+                f"there is no row below the header{qualifier}; add one for each host",
+            )
         )
     renamed = {column: heading for column, heading in sources.items() if column != heading}
     return Sheet(rows, renamed, {reason: numbers for reason, numbers in left_out.items() if numbers}, kind)
 
 
-def _places(header: Sequence[str], sources: Mapping[str, str]) -> dict[str, int]:
+def _other_spellings(
+    header: Sequence[str], mapped: Mapping[str, str], used: Collection[str], kind: SheetKind
+) -> dict[str, str]:
+    """Return the heading of each optional column that the header has only in another spelling."""
+    unused_headings = set(header).difference(used, mapped.values())
+    headings = {}
+    for column, spellings in SPELLINGS.items():
+        if column not in kind.columns or column in header:
+            continue
+        for spelling in spellings:
+            if spelling in unused_headings:
+                headings[column] = spelling
+    return headings
+
+
+def _sheet_row(record: _Record, indexes: Mapping[str, int], width: int) -> SheetRow:
+    cells = {name: _decoded(cell) for name, index in indexes.items() if (cell := record.cell(index))}
+    return SheetRow(line=record.line, cells=cells, surplus=tuple(filter(None, record.cells[width:])))
+
+
+def _column_indexes(header: Sequence[str], sources: Mapping[str, str]) -> dict[str, int]:
     """Return the index of each column by its name.
 
     A column whose name another one has taken is called like `owner (column 4)`. `sources` has the heading
     under which each known column was found, such as `hostname` for `name`.
     """
-    places = {name or f"column_{index + 1}": index for index, name in enumerate(header)}
-    places |= {column: header.index(heading) for column, heading in sources.items()}
-    taken = set(places.values())
-    return places | {f"{name} (column {at + 1})": at for at, name in enumerate(header) if at not in taken}
+    indexes = {name or f"column_{index + 1}": index for index, name in enumerate(header)}
+    indexes |= {column: header.index(heading) for column, heading in sources.items()}
+    taken = set(indexes.values())
+    return indexes | {f"{name} (column {at + 1})": at for at, name in enumerate(header) if at not in taken}
 
 
 def _is_comment(cell: str) -> bool:
@@ -193,20 +216,23 @@ def _is_comment(cell: str) -> bool:
     return _COMMENT.match(cell) is not None and not _FORMULA_ERROR.fullmatch(cell)
 
 
-def _comment_columns(records: Sequence[_Record], places: Mapping[str, int]) -> set[int]:
+def _comment_columns(records: Sequence[_Record], indexes: Mapping[str, int]) -> set[int]:
     """Return the indexes of the columns in which a comment mark, such as `#`, comments a row out.
 
     These are the column of the name, and the first column. The first one is left out if it is no known column
     and the mark is a part of its values: all rows have the mark, or each filled cell is a number such as
     `#1042`.
     """
-    is_own = all(places.get(column) != 0 for column in COLUMNS)
+    is_first_unknown = all(indexes.get(column) != 0 for column in COLUMNS)
     cells = [record.cell(0) for record in records]
-    is_value = all(map(_is_comment, cells)) or all(re.match("#[0-9]", cell) for cell in cells if cell)
-    return {places["name"]} if is_own and is_value else {places["name"], 0}
+    are_all_numbers = all(re.match("#[0-9]", cell) for cell in cells if cell)
+    is_mark_in_values = all(map(_is_comment, cells)) or are_all_numbers
+    return {indexes["name"]} if is_first_unknown and is_mark_in_values else {indexes["name"], 0}
 
 
-def _stray_quote(record: _Record, delimiter: str, width: int, is_host: _RowTest, *, is_no_host: bool) -> str:
+def _stray_quote_error(
+    record: _Record, delimiter: str, width: int, is_host: _RowTest, *, is_no_host: bool
+) -> str:
     """Return an error message if two stray quotes, such as ditto marks, have joined rows or cells; else "".
 
     Such a file is valid CSV, so the parser reports nothing. Rows count as joined if several lines of the
@@ -216,7 +242,9 @@ def _stray_quote(record: _Record, delimiter: str, width: int, is_host: _RowTest,
     if record.later_lines:
         is_ditto = re.search(f'(^|[{delimiter}]) *" *([{delimiter}]|$)', record.texts[0]) is not None
         is_row = [is_host(text.split(delimiter), is_ditto=is_ditto) for text in record.texts]
-        if (is_no_host or is_row[0]) + sum(is_row[1:]) > 1:
+        if is_no_host:
+            is_row[0] = True
+        if sum(is_row) > 1:
             return (
                 f"a quote makes one cell of the rows up to line {record.later_lines[-1]}; "
                 "remove the quotes, or the line breaks in that cell"
@@ -226,10 +254,10 @@ def _stray_quote(record: _Record, delimiter: str, width: int, is_host: _RowTest,
     return ""
 
 
-def _row_test(places: Mapping[str, int], width: int, kind: SheetKind) -> _RowTest:
+def _row_test(indexes: Mapping[str, int], width: int, kind: SheetKind) -> _RowTest:
     """Return the test whether the cells of one line look like the row of a host.
 
-    It serves to find rows that a stray quote has joined. `places` has the index of each column, and `width`
+    It serves to find rows that a stray quote has joined. `indexes` has the index of each column, and `width`
     is their number.
     """
 
@@ -239,7 +267,7 @@ def _row_test(places: Mapping[str, int], width: int, kind: SheetKind) -> _RowTes
         `is_ditto` says that a lone quote began the cell, so that weaker evidence is enough.
         """
         try:
-            host = COLUMNS["address"].read(cells[places["address"]].strip(' "\n'))
+            host = COLUMNS["address"].read(cells[indexes["address"]].strip(' "\n'))
         except (IndexError, ValueError):
             return False
         # `excel` and `node.js` count only after a quote without text.
@@ -250,7 +278,7 @@ def _row_test(places: Mapping[str, int], width: int, kind: SheetKind) -> _RowTes
 
         The line must also have all columns, unless a lone quote began the cell (`is_ditto`).
         """
-        name = "".join(cells[places["name"] : places["name"] + 1]).strip(' "\n')
+        name = "".join(cells[indexes["name"] : indexes["name"] + 1]).strip(' "\n')
         return _NODE_NAME.fullmatch(name) is not None and (is_ditto or len(cells) >= width)
 
     return has_address if "address" in kind.required else has_name
@@ -258,40 +286,43 @@ def _row_test(places: Mapping[str, int], width: int, kind: SheetKind) -> _RowTes
 
 def _is_header(
     headings: Sequence[str],
-    first: Sequence[str],
-    places: Mapping[str, int],
+    first_header: Sequence[str],
+    indexes: Mapping[str, int],
     mapped: Mapping[str, str],
     kind: SheetKind,
 ) -> bool:
     """Whether a row, whose normalised cells are `headings`, is a header and not a host.
 
-    `first` is the sheet's first header, and `places` has the index of each column. `mapped` has the headings
-    that the user chose. One cell such as `Node` in another column is only a value.
+    `mapped` has the headings that the user chose. One cell such as `Node` in another column is only a value.
     """
-    if _missing(headings, mapped, kind):
+    if _missing_columns(headings, mapped, kind):
         return False
-    found = {headings.index(it) for it in _sources(headings, mapped, kind).values()}
-    return len(found) > 1 or places["name"] in found or len(set(filter(None, headings)) & set(first)) > 1
+    known_indexes = {headings.index(heading) for heading in _source_headings(headings, mapped, kind).values()}
+    return (
+        len(known_indexes) > 1
+        or indexes["name"] in known_indexes
+        or len(set(filter(None, headings)) & set(first_header)) > 1
+    )
 
 
 def _headings(record: _Record) -> list[str]:
     return [column_name(cell) for cell in record.cells]
 
 
-def _missing(header: Collection[str], mapped: Mapping[str, str], kind: SheetKind) -> list[str]:
+def _missing_columns(header: Collection[str], mapped: Mapping[str, str], kind: SheetKind) -> list[str]:
     """Return the columns that a header lacks, of those that are required or that `--column` has `mapped`."""
-    return [column for column, name in _sources(header, mapped, kind).items() if name not in header]
+    return [column for column, name in _source_headings(header, mapped, kind).items() if name not in header]
 
 
 def _decoded(cell: str) -> str:
     """Return the text of a cell. csvde writes a text that is not ASCII as hexadecimal UTF-8."""
-    if found := _HEX.fullmatch(cell):
+    if match := _HEX.fullmatch(cell):
         with contextlib.suppress(UnicodeDecodeError):
-            return bytes.fromhex(found[1]).decode()
+            return bytes.fromhex(match[1]).decode()
     return cell
 
 
-def _sources(header: Collection[str], mapped: Mapping[str, str], kind: SheetKind) -> dict[str, str]:
+def _source_headings(header: Collection[str], mapped: Mapping[str, str], kind: SheetKind) -> dict[str, str]:
     """Return the heading under which to read each required column, and each that `--column` has `mapped`.
 
     Exports have their own headings, such as `hostname` for `name`; the best one in the header is taken. The
@@ -301,7 +332,7 @@ def _sources(header: Collection[str], mapped: Mapping[str, str], kind: SheetKind
     for column, known in kind.required.items():
         # In a report of Snipe-IT, Address is a street.
         is_street = column == "address" and "asset_name" in header and "name" not in header
-        headings = sorted(known, key=lambda it: it == column) if is_street else known
+        headings = [*(other for other in known if other != column), column] if is_street else known
         sources[column] = next((heading for heading in headings if heading in header), column)
     return {**sources, **mapped}
 
@@ -320,7 +351,7 @@ def _find_header(lines: list[str], file: str, mapped: Mapping[str, str], kind: S
             # A title may have a quote that is not closed.
             with contextlib.suppress(BadSheet):
                 record = next(_records(top, number, delimiter, file), _Record(0, (), ()))
-                if missing := _missing(_headings(record), mapped, kind):
+                if missing := _missing_columns(_headings(record), mapped, kind):
                     candidates.append((missing, list(filter(None, record.cells))))
                 else:
                     headers.append((record, delimiter))
@@ -331,13 +362,19 @@ def _find_header(lines: list[str], file: str, mapped: Mapping[str, str], kind: S
     missing, cells = min(
         candidates, key=lambda one: (len(one[0]), -len(one[1])), default=([*kind.required], [])
     )
+    raise BadSheet(located(file, 0, _no_header_message(missing, cells, mapped, kind)))
+
+
+def _no_header_message(
+    missing: Sequence[str], cells: Sequence[str], mapped: Mapping[str, str], kind: SheetKind
+) -> str:
+    """Return the error for a sheet whose closest line to a header has `cells`, and lacks `missing`."""
     wanted = " and ".join(mapped.get(column, column) for column in dict.fromkeys([*kind.required, *missing]))
     found = f"; found {listed([one_line(cell, 40) for cell in cells], 40)}" if cells else ""
-    remedy = (
+    return (
         f"no row has the headings {wanted}{found}; name the right one with --column {missing[0]}=HEADING, "
         f"or begin the sheet with the line {','.join(kind.required)}"
     )
-    raise BadSheet(located(file, 0, remedy))
 
 
 def _records(lines: list[str], skipped: int, delimiter: str, file: str) -> Iterator[_Record]:
@@ -352,7 +389,8 @@ def _records(lines: list[str], skipped: int, delimiter: str, file: str) -> Itera
     line = skipped + 1
     try:
         for record in reader:
-            if any(cells := [cell.strip() for cell in record]):
+            cells = [cell.strip() for cell in record]
+            if any(cells):
                 yield _Record(line, cells, lines[line - 1 : skipped + reader.line_num])
             line = skipped + reader.line_num + 1
     except csv.Error as error:

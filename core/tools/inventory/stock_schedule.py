@@ -53,55 +53,64 @@ def with_stored_schedule(
     """
     (schedule,) = wanted.providers
     name = schedule["metadata"]["name"]
-    namesakes = [it for it in stored if it["metadata"]["name"] == name and it["kind"] != MACHINE_KIND]
-    found = next((it for it in namesakes if it["kind"] == TIME_BASED.name), None)
-    if stock.has_name and (reference := _other_kind(name, namesakes, [*updated, *stored])):
+    namesakes = [body for body in stored if body["metadata"]["name"] == name and body["kind"] != MACHINE_KIND]
+    namesake = next((body for body in namesakes if body["kind"] == TIME_BASED.name), None)
+    reference = _reference_to_other_kind(name, namesakes, [*updated, *stored]) if stock.has_name else None
+    if reference:
         note = f"the machines follow the cluster's {reference['kind']} {name}"
-        return Output(providers=[], machines=_following(wanted, reference), follows_stored=True, notes=[note])
-    if found is None or not differing_fields(schedule, found):
+        return Output(
+            providers=[], machines=_machines_following(wanted, reference), follows_stored=True, notes=[note]
+        )
+    if namesake is None or not differing_fields(schedule, namesake):
         return wanted
-    is_expected = stock.has_name or any(key_of(found) in references_of(it) for it in updated)
-    ignores_zone = stock.has_zone and zones.canonical(_zone(found)) != zones.canonical(_zone(schedule))
+    is_expected = stock.has_name or any(key_of(namesake) in references_of(body) for body in updated)
+    ignores_zone = stock.has_zone and zones.canonical(_zone(namesake)) != zones.canonical(_zone(schedule))
     if ignores_zone and not is_expected:
-        return _renamed(wanted, stock, stored, _zone(found))
-    note = f"the machines follow the cluster's {label_of(found)}, which is not changed: {described(found)}"
+        return _with_zone_in_name(wanted, stock, stored, _zone(namesake))
+    hours = described(namesake)
+    note = f"the machines follow the cluster's {label_of(namesake)}, which is not changed: {hours}"
     if ignores_zone:
-        note = warning(f"--timezone is ignored: {note}; to change it: {edit_command(found)}")
+        note = warning(f"--timezone is ignored: {note}; to change it: {edit_command(namesake)}")
     elif not is_expected:
         note = warning(f"{note}; for other hours, name a new schedule with --schedule NAME")
-    return attrs.evolve(wanted, providers=[_copy(found)], follows_stored=True, notes=[note])
+    return attrs.evolve(wanted, providers=[_unchanging_manifest(namesake)], follows_stored=True, notes=[note])
 
 
-def _renamed(wanted: Output, stock: StockSchedule, stored: Sequence[Manifest], other_zone: str) -> Output:
+def _with_zone_in_name(
+    wanted: Output, stock: StockSchedule, stored: Sequence[Manifest], other_zone: str
+) -> Output:
     """Return the manifests with the time zone in the name of their schedule, and a note that says why.
 
     The cluster has a schedule of the usual name in `other_zone`, which would lend the new hosts at the wrong
     hours. The new name is checked against the `stored` objects, too.
     """
     (schedule,) = wanted.providers
-    usual = schedule["metadata"]["name"]
-    name = f"{usual}-{as_name(_zone(schedule).replace('+', '-plus-'))}"
+    usual_name = schedule["metadata"]["name"]
+    name = f"{usual_name}-{as_name(_zone(schedule).replace('+', '-plus-'))}"
     reference = {**wanted.machines[0]["spec"]["schedule"], "name": name}
     renamed = Output(
-        providers=[with_value(schedule, "metadata.name", name)], machines=_following(wanted, reference)
+        providers=[with_value(schedule, "metadata.name", name)],
+        machines=_machines_following(wanted, reference),
     )
-    found = with_stored_schedule(renamed, attrs.evolve(stock, has_name=True), stored)
-    note = f"the schedule is called {name}, because the cluster's {usual} has the time zone {other_zone}"
-    return attrs.evolve(found, notes=[note, *found.notes])
+    checked = with_stored_schedule(renamed, attrs.evolve(stock, has_name=True), stored)
+    note = f"the schedule is called {name}, because the cluster's {usual_name} has the time zone {other_zone}"
+    return attrs.evolve(checked, notes=[note, *checked.notes])
 
 
-def _other_kind(name: str, namesakes: Sequence[Manifest], stored: Sequence[Manifest]) -> Manifest | None:
+def _reference_to_other_kind(
+    name: str, namesakes: Sequence[Manifest], stored: Sequence[Manifest]
+) -> Manifest | None:
     """Return a reference to the stored schedule `name` if it is no TimeBasedSpotSchedule; else None.
 
     If the first stored machine that follows a schedule of that name has another kind, its reference is
     returned. That may be a third party's kind. `namesakes` are the stored providers of that name.
     `5spot init --schedule NAME` then follows that schedule, and creates none.
     """
-    references = (value_at(it, "spec", "schedule") or {} for it in stored if it["kind"] == MACHINE_KIND)
-    followed = next((it for it in references if it.get("name") == name), None)
+    references = (value_at(body, "spec", "schedule") or {} for body in stored if body["kind"] == MACHINE_KIND)
+    followed = next((reference for reference in references if reference.get("name") == name), None)
     if followed is not None and followed["kind"] != TIME_BASED.name:
         return followed
-    if not namesakes or any(it["kind"] == TIME_BASED.name for it in namesakes):
+    if not namesakes or any(body["kind"] == TIME_BASED.name for body in namesakes):
         return None
     return {"apiVersion": namesakes[0]["apiVersion"], "kind": namesakes[0]["kind"], "name": name}
 
@@ -111,24 +120,24 @@ def namesake_warnings(machines: Sequence[Manifest], stored: Sequence[Manifest]) 
     kind, name = next(references_of(machines[0]))
     return [
         warning(
-            f"the machines follow {kind} {name}, and not the cluster's {label_of(it)}; "
+            f"the machines follow {kind} {name}, and not the cluster's {label_of(body)}; "
             "to follow that one, give it a name of its own, and write it after --schedule"
         )
-        for it in stored
-        if it["metadata"]["name"] == name and it["kind"] not in (kind, MACHINE_KIND)
+        for body in stored
+        if body["metadata"]["name"] == name and body["kind"] not in (kind, MACHINE_KIND)
     ]
 
 
-def _following(wanted: Output, reference: Manifest) -> list[Manifest]:
+def _machines_following(wanted: Output, reference: Manifest) -> list[Manifest]:
     """Return the wanted machines with `spec.schedule` set to `reference`."""
-    return [with_value(it, "spec.schedule", dict(reference)) for it in wanted.machines]
+    return [with_value(body, "spec.schedule", dict(reference)) for body in wanted.machines]
 
 
 def _zone(schedule: Manifest) -> str:
     return value_at(schedule, "spec", "timezone") or zones.DEFAULT
 
 
-def _copy(stored: Manifest) -> Manifest:
+def _unchanging_manifest(stored: Manifest) -> Manifest:
     """Return a manifest whose apply does not change the stored schedule."""
     metadata = {key: stored["metadata"][key] for key in ("name", "namespace")}
     for field in ("labels", "annotations"):

@@ -12,7 +12,7 @@ from fivespot.core.tools.inventory.pattern import list_at, with_value
 from fivespot.core.tools.linting.startup_taint import KUBELET_TAINTS, has_taint
 
 TAINT: Final = f"{LENT}={LENT_VALUE}:NoSchedule"
-_OBJECT: Final = {"key": LENT, "value": LENT_VALUE, "effect": "NoSchedule"}
+_TAINT_OBJECT: Final = {"key": LENT, "value": LENT_VALUE, "effect": "NoSchedule"}
 _BOOTSTRAP: Final = "spec.bootstrapSpec.spec"
 _KUBELET_FLAG: Final = "register-with-taints"
 
@@ -47,7 +47,9 @@ def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
                 f"change it to {TAINT}, or remove --taint"
             )
     if not is_tainted(machine):
-        machine = with_value(machine, "spec.nodeTaints", [*(spec.get("nodeTaints") or []), dict(_OBJECT)])
+        machine = with_value(
+            machine, "spec.nodeTaints", [*(spec.get("nodeTaints") or []), dict(_TAINT_OBJECT)]
+        )
     kind = value_at(spec, "bootstrapSpec", "kind")
     if kind not in KUBELET_TAINTS or is_registered(machine):
         return machine
@@ -55,10 +57,10 @@ def with_taint(machine: Mapping[str, Any]) -> Mapping[str, Any]:
     if (present := list_at(machine, path)) is None:
         return machine
     if kind == "K0sWorkerConfig":
-        return with_value(machine, path, _k0s_arguments(present))
+        return with_value(machine, path, _k0s_arguments_with_taint(present))
     if _KUBELET_FLAG in str(spec["bootstrapSpec"]):
         return machine  # the flag would replace the list
-    return with_value(machine, path, [*present, dict(_OBJECT) if kind == "KubeadmConfig" else TAINT])
+    return with_value(machine, path, [*present, dict(_TAINT_OBJECT) if kind == "KubeadmConfig" else TAINT])
 
 
 def taint_notes(machine: Mapping[str, Any]) -> list[str]:
@@ -82,15 +84,17 @@ def taint_notes(machine: Mapping[str, Any]) -> list[str]:
     return notes
 
 
-def _k0s_arguments(arguments: list[Any]) -> list[Any]:
+def _k0s_arguments_with_taint(arguments: list[Any]) -> list[Any]:
     """Return a k0s worker's arguments with the taint of a lent Node, in an existing flag's list if possible.
 
     The kubelet's `--register-with-taints` is tried first, because it replaces `--taints` of k0s.
     """
     for flag in (_KUBELET_FLAG, "taints"):
         for index, argument in enumerate(arguments):
-            if isinstance(argument, str) and (found := re.search(rf"--{flag}[= ][\"']?(?=\w)", argument)):
-                merged = f"{argument[: found.end()]}{TAINT},{argument[found.end() :]}"
+            if not isinstance(argument, str):
+                continue
+            if flag_match := re.search(rf"--{flag}[= ][\"']?(?=\w)", argument):
+                merged = f"{argument[: flag_match.end()]}{TAINT},{argument[flag_match.end() :]}"
                 return [*arguments[:index], merged, *arguments[index + 1 :]]
     # k0s adds up repeated flags, so this is also right after a flag with its value in the next argument.
     return [*arguments, f"--taints={TAINT}"]

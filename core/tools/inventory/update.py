@@ -53,78 +53,103 @@ def update(
     providers: list[Manifest] = []
     machines: list[Manifest] = []
     parts = []
-    for namespace, bodies in grouped(manifests, lambda it: it["metadata"].get("namespace")).items():
-        placed = [with_value(it, "metadata.namespace", namespace or default) for it in bodies]
-        part = _in_namespace(placed, existing.get(namespace, Existing()), stock)
+    for namespace, bodies in grouped(
+        manifests, lambda manifest: manifest["metadata"].get("namespace")
+    ).items():
+        placed = [with_value(manifest, "metadata.namespace", namespace or default) for manifest in bodies]
+        part = _output_of_namespace(placed, existing.get(namespace, Existing()), stock)
         parts.append(part)
-        for printed, new in ((providers, part.providers), (machines, part.machines)):
-            printed.extend(it if namespace else without(it, "metadata", "namespace") for it in new)
-    order = {_place(it): index for index, it in enumerate(manifests)}
+        providers += _as_printed(part.providers, namespace)
+        machines += _as_printed(part.machines, namespace)
+    order = {_identity(manifest): index for index, manifest in enumerate(manifests)}
     return Output(
         providers=providers,
-        machines=sorted(machines, key=lambda it: order[_place(it)]),
+        machines=sorted(machines, key=lambda manifest: order[_identity(manifest)]),
         follows_stored=any(part.follows_stored for part in parts),
         notes=[*dict.fromkeys(note for part in parts for note in part.notes)],
     )
 
 
-def _in_namespace(manifests: Sequence[Manifest], existing: Existing, stock: StockSchedule | None) -> Output:
+def _as_printed(bodies: Sequence[Manifest], namespace: str | None) -> Sequence[Manifest]:
+    """Remove the default namespace again from manifests that named no `namespace`."""
+    if namespace:
+        return bodies
+    return [without(body, "metadata", "namespace") for body in bodies]
+
+
+def _output_of_namespace(
+    manifests: Sequence[Manifest], existing: Existing, stock: StockSchedule | None
+) -> Output:
     """Return the output of `5spot init` for one namespace, with warnings of what its apply changes there.
 
     `stock` is set if the schedule is the built-in one. That never replaces a schedule of the cluster.
     """
     wanted = Output(
-        providers=[it for it in manifests if it["kind"] != MACHINE_KIND],
-        machines=[it for it in manifests if it["kind"] == MACHINE_KIND],
+        providers=[manifest for manifest in manifests if manifest["kind"] != MACHINE_KIND],
+        machines=[manifest for manifest in manifests if manifest["kind"] == MACHINE_KIND],
     )
     if stock is not None:
         wanted = with_stored_schedule(wanted, stock, existing.here, stored_machines(manifests, existing))
-    warnings = [*namesake_warnings(wanted.machines, existing.here), *map(warning, _effects(wanted, existing))]
-    return attrs.evolve(wanted, notes=[*wanted.notes, *warnings, *([_PREVIEW] if warnings else [])])
+    warnings = [
+        *namesake_warnings(wanted.machines, existing.here),
+        *map(warning, _apply_warnings(wanted, existing)),
+    ]
+    notes = [*wanted.notes, *warnings]
+    if warnings:
+        notes.append(_PREVIEW)
+    return attrs.evolve(wanted, notes=notes)
 
 
-def _effects(wanted: Output, existing: Existing) -> Iterator[str]:
+def _apply_warnings(wanted: Output, existing: Existing) -> Iterator[str]:
     """Yield a warning for each way in which an apply of the output would affect the cluster's objects.
 
     It may replace fields, change the schedule of stored machines, or give a host a second machine.
     """
-    printed = {key_of(it): it for it in (*wanted.providers, *wanted.machines)}
-    stored = {key_of(it): it for it in existing.here}
-    both = [key for key in printed if key in stored]
-    edits = {key: listed(replaced_fields(printed[key], stored[key]), 5) for key in both}
-    for fields, keys in grouped(both, edits.__getitem__).items():
+    printed = {key_of(manifest): manifest for manifest in (*wanted.providers, *wanted.machines)}
+    stored = {key_of(manifest): manifest for manifest in existing.here}
+    overwritten = [key for key in printed if key in stored]
+    edits = {key: listed(replaced_fields(printed[key], stored[key]), 5) for key in overwritten}
+    for fields, keys in grouped(overwritten, edits.__getitem__).items():
         if fields:
-            yield f"an apply replaces {fields} of {_named([stored[key] for key in keys])}"
-    yield from _moves(printed, [stored[key] for key in both if key[0] == MACHINE_KIND])
-    if deleted := [stored[key] for key in both if stored[key]["metadata"].get("deletionTimestamp")]:
-        yield f"the cluster is deleting {_named(deleted)}; apply again when that has ended"
-    others = [it for key, it in stored.items() if key not in printed]
+            yield f"an apply replaces {fields} of {_names_by_kind([stored[key] for key in keys])}"
+    yield from _schedule_change_warnings(
+        printed, [stored[key] for key in overwritten if key[0] == MACHINE_KIND]
+    )
+    if deleted := [stored[key] for key in overwritten if stored[key]["metadata"].get("deletionTimestamp")]:
+        yield f"the cluster is deleting {_names_by_kind(deleted)}; apply again when that has ended"
+    untouched = [manifest for key, manifest in stored.items() if key not in printed]
     for key in map(key_of, wanted.providers):
-        users = [it for it in others if key in references_of(it)]
-        if users and (key not in stored or edits[key]):
-            yield f"the new {' '.join(key)} also decides for {_named(users)}; to avoid that, {RENAME}"
+        followers = [manifest for manifest in untouched if key in references_of(manifest)]
+        if followers and (key not in stored or edits[key]):
+            names = _names_by_kind(followers)
+            yield f"the new {' '.join(key)} also decides for {names}; to avoid that, {RENAME}"
     hosts = set(map(host_of, wanted.machines))
-    if rivals := [it for it in (*others, *(existing.elsewhere or ())) if host_of(it) in hosts]:
-        yield f"these hosts have another machine already, and an apply adds a second one: {_named(rivals)}"
+    if rivals := [
+        manifest for manifest in (*untouched, *(existing.elsewhere or ())) if host_of(manifest) in hosts
+    ]:
+        names = _names_by_kind(rivals)
+        yield f"these hosts have another machine already, and an apply adds a second one: {names}"
     if existing.elsewhere is None:
         yield "it is unknown whether another namespace lends these hosts: you may not list its machines"
 
 
-def _moves(printed: Mapping[Key, Manifest], machines: Sequence[Manifest]) -> Iterator[str]:
+def _schedule_change_warnings(printed: Mapping[Key, Manifest], machines: Sequence[Manifest]) -> Iterator[str]:
     """Yield a warning for the stored machines that would follow another schedule after the apply."""
-    for (kind, name), followers in grouped(machines, lambda it: next(references_of(it))).items():
-        if moved := [it for it in followers if (kind, name) not in references_of(printed[key_of(it)])]:
-            text = f"{_named(moved)} would no longer follow {kind} {name}"
+    for (kind, name), followers in grouped(machines, lambda manifest: next(references_of(manifest))).items():
+        if moved := [
+            manifest for manifest in followers if (kind, name) not in references_of(printed[key_of(manifest)])
+        ]:
+            text = f"{_names_by_kind(moved)} would no longer follow {kind} {name}"
             has_name = printed[key_of(moved[0])]["spec"]["schedule"]["name"] == name
             yield text if has_name else f"{text}; to keep it, add --schedule {name}"
 
 
-def _named(objects: Sequence[Manifest]) -> str:
+def _names_by_kind(objects: Sequence[Manifest]) -> str:
     """Name objects by kind, as in `ScheduledMachine a/desk-1, a/desk-2`."""
-    by_kind = grouped(objects, lambda it: it["kind"])
+    by_kind = grouped(objects, lambda manifest: manifest["kind"])
     return " and ".join(f"{kind} {listed([*map(name_of, same)], NAMED)}" for kind, same in by_kind.items())
 
 
-def _place(body: Manifest) -> tuple[str | None, Key]:
+def _identity(body: Manifest) -> tuple[str | None, Key]:
     """Return namespace, kind and name, which identify a manifest across namespaces."""
     return body["metadata"].get("namespace"), key_of(body)
