@@ -28,7 +28,10 @@ def last_event_remark(calendar: EventCalendar, *, is_schedule: bool) -> str:
     output is a whole schedule (`is_schedule`) that lasts so much longer than that event that the warning of
     its end would come too late.
     """
-    if not calendar.events or (last := days_of_events(calendar.events, calendar.zone)[1]) > calendar.last:
+    if not calendar.events:
+        return ""
+    _, last = days_of_events(calendar.events, calendar.zone)
+    if last > calendar.last:
         return ""
     if calendar.last - last <= NOTICE or not is_schedule:
         return f"Note: on these days, the last event ends on {last}."
@@ -58,24 +61,35 @@ def coverage_warnings(calendar: EventCalendar) -> Iterator[str]:
     Events that cross an end of the range are cut. A whole year without an event suggests that the file does
     not cover it. In both cases, the schedule may lend hosts at the wrong times.
     """
-    events = calendar.events
-    zone = calendar.zone
-    begins, ends = calendar.known()
-    for edge, side in ((begins, f"before {calendar.first}"), (ends, f"after {calendar.last}")):
-        if cut := [event for event in events if event.start < edge < event.end]:
-            names = ", ".join(dict.fromkeys(event.label for event in cut))
-            first, last = days_of_events(cut, zone)
-            reach = f"from {first}" if edge == begins else f"until {last}"
-            beyond = calendar.first - _DAY if edge == begins else calendar.last + _DAY
-            more = "those days" if calendar.first.year <= beyond.year <= calendar.last.year else beyond.year
-            yield f"the time {side} is cut from {names} ({reach}); to keep it, add {more} to --years"
-    years = range((calendar.first - _DAY).year + 1, (calendar.last + _DAY).year)
-    if events and (empty := [str(year) for year in years if not _has_events(calendar, year)]):
+    yield from _cut_event_warnings(calendar)
+    whole_years = range((calendar.first - _DAY).year + 1, (calendar.last + _DAY).year)
+    if not calendar.events:
+        return
+    if empty := [str(year) for year in whole_years if not _has_events(calendar, year)]:
         state = "closed" if calendar.active else "open"
         yield (
             f"no event begins in {', '.join(empty)}, so the file may not cover that time, and days without "
             f"an event stay {state}; export a longer calendar, or shorten --years"
         )
+
+
+def _cut_event_warnings(calendar: EventCalendar) -> Iterator[str]:
+    begins, ends = calendar.known()
+    if cut := [event for event in calendar.events if event.start < begins < event.end]:
+        first, _ = days_of_events(cut, calendar.zone)
+        yield _cut_warning(calendar, cut, f"before {calendar.first}", f"from {first}", calendar.first - _DAY)
+    if cut := [event for event in calendar.events if event.start < ends < event.end]:
+        _, last = days_of_events(cut, calendar.zone)
+        yield _cut_warning(calendar, cut, f"after {calendar.last}", f"until {last}", calendar.last + _DAY)
+
+
+def _cut_warning(
+    calendar: EventCalendar, events: Collection[CalendarEvent], side: str, reach: str, day_outside: date
+) -> str:
+    names = ", ".join(dict.fromkeys(event.label for event in events))
+    has_that_year = calendar.first.year <= day_outside.year <= calendar.last.year
+    addition = "those days" if has_that_year else day_outside.year
+    return f"the time {side} is cut from {names} ({reach}); to keep it, add {addition} to --years"
 
 
 def _has_events(calendar: EventCalendar, year: int) -> bool:
@@ -84,4 +98,6 @@ def _has_events(calendar: EventCalendar, year: int) -> bool:
     An event that only runs over from the December before does not show that the file covers the year.
     """
     begins, ends = span(date(year, 1, 1), date(year, 12, 31), calendar.zone)
-    return any(one.start < ends and (one.start >= begins or one.end >= ends) for one in calendar.events)
+    return any(
+        event.start < ends and (event.start >= begins or event.end >= ends) for event in calendar.events
+    )

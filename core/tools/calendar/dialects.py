@@ -24,7 +24,8 @@ def day_meant(at: date, home: tzinfo) -> date:
     midnight = at.replace(second=0) + (_MINUTE if ends_day else timedelta())
     if midnight.minute % 15 or _DATE_LINE[0] <= midnight.time() <= _DATE_LINE[1]:
         return at.astimezone(home).date()
-    return (midnight + timedelta(hours=12, days=-ends_day)).date()
+    to_noon = timedelta(hours=-12 if ends_day else 12)
+    return (midnight + to_noon).date()
 
 
 def end_meant(at: date, home: tzinfo) -> date:
@@ -32,7 +33,7 @@ def end_meant(at: date, home: tzinfo) -> date:
 
     Calendar programs write midnight, or the minute before. `home` is the schedule's time zone.
     """
-    return day_meant(at, home) + timedelta(days=_ends_day(at))
+    return day_meant(at, home) + timedelta(days=1 if _ends_day(at) else 0)
 
 
 def _ends_day(at: date) -> bool:

@@ -63,8 +63,8 @@ class EventCalendar:
 
     def open_between(self, events: Iterable[CalendarEvent], start: datetime, end: datetime) -> list[Interval]:
         """Return the intervals from `start` to `end` in which the schedule is open, given these events."""
-        taken = clipped(merged((event.start, event.end) for event in events), start, end)
-        return taken if self.active else gaps(taken, start, end)
+        during_events = clipped(merged((event.start, event.end) for event in events), start, end)
+        return during_events if self.active else gaps(during_events, start, end)
 
 
 def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, Any]:
@@ -79,10 +79,10 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
         InvalidSpec: no override can express this. The field is the day, and the value names the events.
     """
     usual: Shape = () if calendar.active else (_ALL_DAY,)
-    by_day = _by_day(calendar)
+    by_day = _events_by_day(calendar)
     changes: dict[date, dict[str, Any]] = {}
     for day, events in sorted(by_day.items()):
-        shape = _shape(day, events, calendar)
+        shape = _open_windows(day, events, calendar)
         if shape == usual:
             continue
         entry = change(shape, usual)
@@ -91,22 +91,34 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
                 "an override closes a day's morning, its evening or all of it; make it one of these, "
                 "write the day's windows by hand, or take a schedule of the events alone (--name)"
             )
-            raise InvalidSpec(day.isoformat(), _shown(events, calendar.zone), remedy)
-        name = one_line(
-            "; ".join(dict.fromkeys(event.name for event in events if event.name)), MAX_NAME_LENGTH
-        )
-        changes[day] = {**({"name": name} if name else {}), **entry}
-        if not alone and not any(start == 0 and end >= _MORNING for start, end in shape):
+            raise InvalidSpec(day.isoformat(), _describe_events(events, calendar.zone), remedy)
+        name = _override_name(events)
+        changes[day] = {"name": name, **entry} if name else entry
+        is_morning_open = any(start == 0 and end >= _MORNING for start, end in shape)
+        if not alone and not is_morning_open:
             _end_at_midnight(changes.setdefault(day - timedelta(days=1), {"name": "until midnight"}))
     windows = [{"days": ["mon-sun"], **window(hours)} for hours in usual]
     entries = overrides(sorted(changes.items()))
     spec = {"timezone": str(calendar.zone), "windows": windows, "overrides": entries}
+    _require_exact(spec, calendar, by_day)
+    return spec
+
+
+def _require_exact(
+    spec: Mapping[str, Any], calendar: EventCalendar, by_day: Mapping[date, list[CalendarEvent]]
+) -> None:
+    """Raise InvalidSpec unless the schedule of `spec` is open exactly when the calendar is."""
     if mismatches := differences(TIME_BASED, spec, calendar.open(), calendar.known()):
         day = mismatches[0].start.astimezone(calendar.zone).date()
         remedy = "the clock reads these minutes twice, so no window can say which; move the event by an hour"
-        shown = f"{_shown(by_day[day], calendar.zone) or 'an event'}: {mismatches[0]}, and should not be"
+        events = _describe_events(by_day[day], calendar.zone) or "an event"
+        shown = f"{events}: {mismatches[0]}, and should not be"
         raise InvalidSpec(day.isoformat(), shown, remedy)
-    return spec
+
+
+def _override_name(events: Iterable[CalendarEvent]) -> str:
+    names = dict.fromkeys(event.name for event in events if event.name)
+    return one_line("; ".join(names), MAX_NAME_LENGTH)
 
 
 def _end_at_midnight(entry: dict[str, Any]) -> None:
@@ -118,21 +130,21 @@ def _end_at_midnight(entry: dict[str, Any]) -> None:
         entry.setdefault("close", "24:00")
 
 
-def _by_day(calendar: EventCalendar) -> Mapping[date, list[CalendarEvent]]:
+def _events_by_day(calendar: EventCalendar) -> Mapping[date, list[CalendarEvent]]:
     """Return the events that touch each day, clipped to the days of the calendar."""
-    found = defaultdict(list)
+    by_day = defaultdict(list)
     for event in sorted(calendar.events):
         for start, end in clipped([(event.start, event.end)], *calendar.known()):
             last = (end - _MOMENT).astimezone(calendar.zone).date()
             for day in days(start.astimezone(calendar.zone).date(), last):
-                found[day].append(attrs.evolve(event, start=start, end=end))
-    return found
+                by_day[day].append(attrs.evolve(event, start=start, end=end))
+    return by_day
 
 
-def _shape(day: date, events: list[CalendarEvent], calendar: EventCalendar) -> Shape:
+def _open_windows(day: date, events: list[CalendarEvent], calendar: EventCalendar) -> Shape:
     """Return the open windows of a day that has these events, in minutes after local midnight."""
     begins, ends = span(day, day, calendar.zone)
-    shown = _shown(events, calendar.zone)
+    shown = _describe_events(events, calendar.zone)
 
     def minute(edge: datetime) -> int:
         """Return an instant of this day in minutes after local midnight, by the wall clock."""
@@ -145,7 +157,7 @@ def _shape(day: date, events: list[CalendarEvent], calendar: EventCalendar) -> S
     return tuple(merged((minute(start), minute(end)) for start, end in opens))
 
 
-def _shown(events: Iterable[CalendarEvent], zone: ZoneInfo) -> str:
+def _describe_events(events: Iterable[CalendarEvent], zone: ZoneInfo) -> str:
     """Return the events' names and local times, for the error that a schedule cannot express them."""
     return ", ".join(
         f"{event.name or 'an event'} from {event.start.astimezone(zone).isoformat()} to "

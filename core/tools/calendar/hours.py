@@ -9,6 +9,7 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.tools.calendar.intervals import merged
 
 DAY_MINUTES: Final = 24 * 60
+_SHORTEST_RANGE_DAYS: Final = 3
 Hours = tuple[int, int]
 """Start and end of a window, in minutes after local midnight. A negative start is on the evening before."""
 Shape = tuple[Hours, ...]
@@ -44,8 +45,8 @@ def change(shape: Shape, usual: Shape) -> dict[str, Any]:
     `close` is enough, the override has only these. Otherwise it lists all windows; none closes the day.
     """
     if shape:
-        opening = shape[0][0]
-        closing = shape[-1][1]
+        opening, _ = shape[0]
+        _, closing = shape[-1]
         for cut in ({"close": closing}, {"open": opening}, {"open": opening, "close": closing}):
             if all(0 <= edge <= DAY_MINUTES for edge in cut.values()) and shape == _cut(usual, **cut):
                 return {name: _clock(edge) for name, edge in cut.items()}
@@ -67,21 +68,29 @@ def overrides(changes: Iterable[tuple[date, dict[str, Any]]]) -> list[dict[str, 
     Args:
         changes: each day, in order, with its override entry without the field `dates`.
     """
-    alike: dict[str, tuple[dict[str, Any], list[date]]] = {}
+    days_by_entry: dict[str, tuple[dict[str, Any], list[date]]] = {}
     for day, entry in changes:
-        alike.setdefault(str(entry), (entry, []))[1].append(day)
-    return [
-        {"dates": dates[start : start + MAX_DATES], **entry}
-        for entry, days in alike.values()
-        for dates in [_ranges(days)]
-        for start in range(0, len(dates), MAX_DATES)
-    ]
+        _, days = days_by_entry.setdefault(str(entry), (entry, []))
+        days.append(day)
+    entries = []
+    for entry, days in days_by_entry.values():
+        dates = _date_ranges(days)
+        entries += [
+            {"dates": dates[start : start + MAX_DATES], **entry} for start in range(0, len(dates), MAX_DATES)
+        ]
+    return entries
 
 
-def _ranges(days: Iterable[date]) -> list[str]:
+def _date_ranges(days: Iterable[date]) -> list[str]:
     """Return the dates as a spec writes them, three and more consecutive days as `first/last`."""
     ranges: list[str] = []
     for start, end in merged((day.toordinal(), day.toordinal() + 1) for day in days):
-        edges = [date.fromordinal(day).isoformat() for day in (start, end - 1)]
-        ranges += ["/".join(edges)] if end - start > len(edges) else edges[: end - start]
+        first = date.fromordinal(start).isoformat()
+        last = date.fromordinal(end - 1).isoformat()
+        if first == last:
+            ranges.append(first)
+        elif end - start < _SHORTEST_RANGE_DAYS:
+            ranges += [first, last]
+        else:
+            ranges.append(f"{first}/{last}")
     return ranges

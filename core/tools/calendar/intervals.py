@@ -112,17 +112,18 @@ def differences(
     Raises:
         InvalidSpec: the spec is invalid.
     """
-    opens = {
+    actual_edges = {
         edge
         for interval in compile_schedule(kind, spec).intervals(*known)
         for edge in (interval.start, interval.end)
     }
-    should = {edge for interval in wanted for edge in interval}
+    wanted_edges = {edge for interval in wanted for edge in interval}
     mismatches: list[Mismatch] = []
-    active = wants = False
-    for start, end in pairwise(sorted(opens | should)):
-        active ^= start in opens
-        wants ^= start in should
-        if active is not wants:
-            mismatches.append(Mismatch(start, end, active))
+    is_open = should_be_open = False
+    # Each edge of a set of merged intervals switches between open and closed.
+    for start, end in pairwise(sorted(actual_edges | wanted_edges)):
+        is_open ^= start in actual_edges
+        should_be_open ^= start in wanted_edges
+        if is_open is not should_be_open:
+            mismatches.append(Mismatch(start, end, is_open))
     return mismatches

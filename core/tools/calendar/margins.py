@@ -57,14 +57,17 @@ def around_sessions(calendar: SessionCalendar, margins: Margins, *, active: bool
     for day, shift in ((calendar.first - _DAY, -_WEEK), (calendar.last + _DAY, _WEEK)):
         usual = tuple((start + shift, end + shift) for start, end in sessions.get(day - shift, ()))
         sessions.setdefault(day, usual)
-    found = {}
+    open_by_day = {}
     for day in days(calendar.first, calendar.last):
-        near = (one for other in days(day - REACH, day + REACH) for one in sessions.get(other, ()))
-        whole = span(day, day, zone)
-        taken = clipped(merged(map(margins.around, near)), *whole)
-        if opens := taken if active else gaps(taken, *whole):
-            found[day] = tuple(opens)
-    if not found:
+        nearby_sessions = (
+            session for other in days(day - REACH, day + REACH) for session in sessions.get(other, ())
+        )
+        whole_day = span(day, day, zone)
+        with_margins = clipped(merged(map(margins.around, nearby_sessions)), *whole_day)
+        opens = with_margins if active else gaps(with_margins, *whole_day)
+        if opens:
+            open_by_day[day] = tuple(opens)
+    if not open_by_day:
         remedy = "the sessions and their margins leave no time; take shorter margins, or another exchange"
         raise InvalidSpec("during", "closed", remedy)
-    return attrs.evolve(calendar, sessions=found)
+    return attrs.evolve(calendar, sessions=open_by_day)

@@ -27,20 +27,21 @@ _DATES: Final = re.compile(r"([0-9]{4}-[0-9]{2}-[0-9]{2})/([0-9]{4}-[0-9]{2}-[0-
 def read_days(text: str) -> Days:
     """Return the days of `2026`, `2026-2027` or `2026-10-12/2027-02-12`. Raise InvalidSpec otherwise."""
     if years := _YEARS.fullmatch(text):
-        ends = f"{years[1]}-01-01", f"{years[2] or years[1]}-12-31"
+        first = f"{years[1]}-01-01"
+        last = f"{years[2] or years[1]}-12-31"
     elif dates := _DATES.fullmatch(text):
-        ends = dates[1], dates[2]
+        first, last = dates.groups()
     else:
         remedy = "is not a range of years or days; write 2026 or 2026-2027, or 2026-10-12/2027-02-12"
         raise InvalidSpec("", text, remedy)
-    if ends[1] < ends[0]:
+    if last < first:
         raise InvalidSpec(
             "", text, f"ends before it begins; write the earlier {'year' if years else 'day'} first"
         )
-    if not all(FIRST_YEAR <= int(it[:4]) <= LAST_YEAR for it in ends):
+    if not all(FIRST_YEAR <= int(day[:4]) <= LAST_YEAR for day in (first, last)):
         raise InvalidSpec("", text, f"is out of range; write years between {FIRST_YEAR} and {LAST_YEAR}")
     try:
-        return date.fromisoformat(ends[0]), date.fromisoformat(ends[1])
+        return date.fromisoformat(first), date.fromisoformat(last)
     except ValueError as error:
         raise InvalidSpec("", text, f"has no such day: {error}") from error
 

@@ -40,15 +40,17 @@ class SessionCalendar:
         day may then begin on the evening of the last day.
         """
         start, end = span(self.first, self.last, self.zone)
-        leads = (
-            span(day, day, self.zone)[0] - opens for day, found in self.sessions.items() for opens, _ in found
+        times_before_midnight = (
+            span(day, day, self.zone)[0] - opens
+            for day, intervals in self.sessions.items()
+            for opens, _ in intervals
         )
-        return start, end - max(timedelta(), *leads)
+        return start, end - max(timedelta(), *times_before_midnight)
 
     def open(self) -> list[Interval]:
         """Return when the exchange is open, within `known()`."""
-        every = (interval for found in self.sessions.values() for interval in found)
-        return clipped(merged(every), *self.known())
+        all_sessions = (interval for intervals in self.sessions.values() for interval in intervals)
+        return clipped(merged(all_sessions), *self.known())
 
 
 def spec_of_sessions(calendar: SessionCalendar) -> dict[str, Any]:
@@ -65,10 +67,12 @@ def spec_of_sessions(calendar: SessionCalendar) -> dict[str, Any]:
     }
     week = _usual_week(shapes)
     spec: dict[str, Any] = {"timezone": str(calendar.zone), "windows": _windows(week)}
-    odd = {day: shape for day, shape in shapes.items() if shape != week[day.weekday()]}
-    if holidays := [day.isoformat() for day, shape in odd.items() if not shape]:
+    unusual_days = {day: shape for day, shape in shapes.items() if shape != week[day.weekday()]}
+    if holidays := [day.isoformat() for day, shape in unusual_days.items() if not shape]:
         spec["holidays"] = holidays
-    if changed := overrides((day, change(shape, week[day.weekday()])) for day, shape in odd.items() if shape):
+    if changed := overrides(
+        (day, change(shape, week[day.weekday()])) for day, shape in unusual_days.items() if shape
+    ):
         spec["overrides"] = changed
     if mismatches := differences(CAPITAL_MARKETS, spec, calendar.open(), calendar.known()):
         shown = ", ".join(map(str, mismatches[:_SHOWN]))
@@ -95,7 +99,9 @@ def hours_of(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
     start, end = ((edge.date() - day).days * DAY_MINUTES + minute(edge) for edge in local)
     # A window whose end is not after its start ends the next day. One from the eve ends on its own day.
     latest = DAY_MINUTES if start < 0 else start + DAY_MINUTES
-    if not -DAY_MINUTES <= start < DAY_MINUTES or not max(start + 1, 0) <= end <= latest:
+    is_start_valid = -DAY_MINUTES <= start < DAY_MINUTES
+    is_end_valid = max(start + 1, 0) <= end <= latest
+    if not (is_start_valid and is_end_valid):
         remedy = "a window begins on its day or the evening before, and ends within a day"
         raise InvalidSpec(day.isoformat(), shown, remedy)
     return start, end
@@ -103,19 +109,21 @@ def hours_of(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
 
 def _usual_week(shapes: Mapping[date, Shape]) -> list[Shape]:
     """Return the most common windows of each weekday. In a tie, an open day wins over a closed one."""
-    counted: list[Counter[Shape]] = [Counter() for _ in DAY_NAMES]
+    counts_by_weekday: list[Counter[Shape]] = [Counter() for _ in DAY_NAMES]
     for day, shape in shapes.items():
-        counted[day.weekday()][shape] += 1
-    return [max(counts, key=lambda shape: (counts[shape], shape), default=()) for counts in counted]
+        counts_by_weekday[day.weekday()][shape] += 1
+    return [max(counts, key=lambda shape: (counts[shape], shape), default=()) for counts in counts_by_weekday]
 
 
 def _windows(week: list[Shape]) -> list[dict[str, Any]]:
     """Return `spec.windows` for the open hours of each weekday. Equal hours share an entry."""
-    found: dict[Hours, list[int]] = {}
+    weekdays_by_hours: dict[Hours, list[int]] = {}
     for weekday, shape in enumerate(week):
         for hours in shape:
-            found.setdefault(hours, []).append(weekday)
-    return [{"days": _ranges(found[hours]), **window(hours)} for hours in sorted(found)]
+            weekdays_by_hours.setdefault(hours, []).append(weekday)
+    return [
+        {"days": _ranges(weekdays_by_hours[hours]), **window(hours)} for hours in sorted(weekdays_by_hours)
+    ]
 
 
 def _ranges(weekdays: list[int]) -> list[str]:
