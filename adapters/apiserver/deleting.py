@@ -28,43 +28,61 @@ def delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
 def _delete(world: ApiWorld, target: ApiTarget, options: Object) -> Object:
     """Remove an object, or only mark it as deleted if it has finalizers or a grace period.
 
-    A repeated deletion can only shorten the grace period. A namespace or CRD is marked, and its objects are
-    deleted. The finalizer of a propagation policy is added and processed at once, because this server has no
-    garbage collector.
+    A namespace or CRD is marked, and its objects are deleted. The finalizer of a propagation policy is added
+    and processed at once, because this server has no garbage collector.
     """
-    transient = _finalizer(options)
+    policy_finalizer = _policy_finalizer(options)
     item = world.current(target)
-    _preconditions(target, item, options.get("preconditions") or {})
+    _check_preconditions(target, item, options.get("preconditions") or {})
     if target.kind in (NAMESPACE, CRD):
-        return _empty(world, target, item)
-    grace = _grace(target, item, options.get("gracePeriodSeconds"))
+        return _terminate_with_contents(world, target, item)
+    grace_seconds = _grace_seconds(target, item, options.get("gracePeriodSeconds"))
     metadata = item["metadata"]
-    marked = "deletionTimestamp" in metadata
     finalizers = list(metadata.get("finalizers") or [])
-    if marked:
-        transient = ""
-        before = metadata.get("deletionGracePeriodSeconds") or 0
-        if grace >= before > 0 or (finalizers and not before):
+    if "deletionTimestamp" in metadata:
+        if _is_repetition_ignored(metadata, grace_seconds):
             return item
-    elif transient:
-        finalizers.append(transient)
-    ends = not finalizers and not grace
-    if ends and target.kind is not POD:
+        policy_finalizer = ""
+    if policy_finalizer:
+        finalizers.append(policy_finalizer)
+    is_removable = not finalizers and not grace_seconds
+    if is_removable and target.kind is not POD:
         world.store.remove(target.kind.label, target.key)
-        return _success(target, item)
-    metadata = {**metadata, "deletionTimestamp": world.later(grace), "deletionGracePeriodSeconds": grace}
-    metadata |= {"finalizers": finalizers} if finalizers else {}
-    metadata |= {"generation": metadata["generation"] + 1} if "generation" in metadata and not marked else {}
+        return _success_status(target, item)
+    metadata = _marked_as_deleted(world, metadata, grace_seconds, finalizers)
     stored = world.store.put(target.kind.label, target.key, {**item, "metadata": metadata})
-    if ends:
+    if is_removable:
         # The real server marks a pod before its removal, even without a grace period. Watches see both steps.
         return world.store.remove(target.kind.label, target.key)
-    if transient:
-        _collected(world, target, stored, transient)
+    if policy_finalizer:
+        _collect_garbage(world, target, stored, policy_finalizer)
     return stored
 
 
-def _finalizer(options: Object) -> str:
+def _is_repetition_ignored(metadata: Object, grace_seconds: int) -> bool:
+    """Whether deleting a terminating object again changes nothing: it can only shorten the grace period."""
+    previous_seconds = metadata.get("deletionGracePeriodSeconds") or 0
+    if not previous_seconds:
+        return bool(metadata.get("finalizers"))
+    return grace_seconds >= previous_seconds > 0
+
+
+def _marked_as_deleted(
+    world: ApiWorld, metadata: Object, grace_seconds: int, finalizers: list[str]
+) -> Object:
+    marked = {
+        **metadata,
+        "deletionTimestamp": world.later(grace_seconds),
+        "deletionGracePeriodSeconds": grace_seconds,
+    }
+    if finalizers:
+        marked["finalizers"] = finalizers
+    if "generation" in metadata and "deletionTimestamp" not in metadata:
+        marked["generation"] = metadata["generation"] + 1
+    return marked
+
+
+def _policy_finalizer(options: Object) -> str:
     """Return the finalizer that implements the propagation policy, or an empty text.
 
     Raise Refused for invalid DeleteOptions, and NotUnderstood for options that this server does not support.
@@ -84,93 +102,96 @@ def _finalizer(options: Object) -> str:
 def settle(world: ApiWorld) -> None:
     """Remove the terminating namespaces and CRDs that have no objects or other finalizers left.
 
-    It runs after each deletion and update, in place of the real cluster's controllers. `world.ending` lists
-    the terminating ones.
+    It runs after each deletion and update, in place of the real cluster's controllers.
     """
     for label, key in list(world.ending):
+        _, name = key
         item = world.store.get(label, key)
-        crd = label == CRD.label
+        is_crd = label == CRD.label
         finalizers = [] if item is None else item["metadata"].get("finalizers") or []
-        if set(finalizers) - {CLEANUP} or any(
-            _belongs(target, key[1], crd=crd) for target in world.targets()
-        ):
+        if set(finalizers) - {CLEANUP}:
+            continue
+        if any(_is_content_of(target, name, is_crd=is_crd) for target in world.targets()):
             continue
         world.ending.remove((label, key))
         world.store.remove(label, key)
-        if crd:
-            definitions.undefined(world, key[1])
+        if is_crd:
+            definitions.undefined(world, name)
 
 
-def _empty(world: ApiWorld, target: ApiTarget, item: Object) -> Object:
+def _terminate_with_contents(world: ApiWorld, target: ApiTarget, item: Object) -> Object:
     """Mark a namespace or a CRD as terminating, delete all objects in it, and return the marked object."""
     if item["metadata"].get("deletionTimestamp"):
         return item
-    crd = target.kind is CRD
+    is_crd = target.kind is CRD
     metadata = {**item["metadata"], "deletionTimestamp": world.now()}
-    status: dict[str, Any] = {**item["status"], **({} if crd else {"phase": "Terminating"})}
-    if crd:
+    status: dict[str, Any] = {**item["status"]}
+    if is_crd:
         metadata["finalizers"] = [*(metadata.get("finalizers") or []), CLEANUP]
-        said = "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon"
-        ending = world.condition("Terminating", "InstanceDeletionPending", said)
-        status["conditions"] = [*(status.get("conditions") or []), ending]
+        message = "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon"
+        terminating = world.condition("Terminating", "InstanceDeletionPending", message)
+        status["conditions"] = [*(status.get("conditions") or []), terminating]
+    else:
+        status["phase"] = "Terminating"
     marked = world.store.put(target.kind.label, target.key, {**item, "metadata": metadata, "status": status})
     world.ending.append((target.kind.label, target.key))
     for content in list(world.targets()):
-        if _belongs(content, target.name, crd=crd):
+        if _is_content_of(content, target.name, is_crd=is_crd):
             _delete(world, content, {})
     return marked
 
 
-def _belongs(content: ApiTarget, name: str, *, crd: bool) -> bool:
-    """Whether an object is in the namespace `name`; with `crd`, whether the CRD `name` defines its kind."""
-    return content.kind.label == name if crd else content.kind.namespaced and content.namespace == name
+def _is_content_of(content: ApiTarget, name: str, *, is_crd: bool) -> bool:
+    """Whether an object is in the namespace `name`, or of the kind that the CRD `name` defines."""
+    if is_crd:
+        return content.kind.label == name
+    return content.kind.namespaced and content.namespace == name
 
 
-def _grace(target: ApiTarget, item: Object, info: int | None) -> int:
-    """Return the grace period of a deletion in seconds; 0 for everything but pods.
-
-    `info` is the request's `gracePeriodSeconds`; None takes the pod's own. A pod that has ended or has no
-    Node gets 0, because no kubelet has to stop it.
-    """
+def _grace_seconds(target: ApiTarget, item: Object, requested: int | None) -> int:
+    """Return the grace period of a deletion: the requested one, else the pod's own; 0 for other kinds."""
     if target.kind is not POD:
         return 0
     spec = item["spec"]
-    metadata = item["metadata"]
-    if info is None:
-        info = metadata.get("deletionGracePeriodSeconds", spec.get("terminationGracePeriodSeconds", 30))
-    ended = item["status"].get("phase") in ("Succeeded", "Failed")
-    return 0 if ended or not spec.get("nodeName") else 1 if info < 0 else info
+    if requested is None:
+        default = spec.get("terminationGracePeriodSeconds", 30)
+        requested = item["metadata"].get("deletionGracePeriodSeconds", default)
+    has_ended = item["status"].get("phase") in ("Succeeded", "Failed")
+    if has_ended or not spec.get("nodeName"):
+        # No kubelet has to stop this pod.
+        return 0
+    return 1 if requested < 0 else requested
 
 
-def _preconditions(target: ApiTarget, item: Object, wanted: Object) -> None:
+def _check_preconditions(target: ApiTarget, item: Object, wanted: Object) -> None:
     """Raise a Conflict if the object's uid or resourceVersion is not the `wanted` one."""
     if unknown := set(wanted) - {"uid", "resourceVersion"}:
         raise NotUnderstood(f"preconditions on {unknown}")
     kind = target.kind
     metadata = item["metadata"]
-    for field, shown, happened in (
+    for field, title, happened in (
         ("uid", "UID", "deleted and then recreated"),
         ("resourceVersion", "ResourceVersion", "modified"),
     ):
-        info = wanted.get(field)
+        expected = wanted.get(field)
         stored = metadata[field]
-        if not info or info == stored:
+        if not expected or expected == stored:
             continue
         if kind in (NAMESPACE, CRD):
-            first = "P" if kind is NAMESPACE else "p"
+            initial = "P" if kind is NAMESPACE else "p"
             why = (
-                f"{first}recondition failed: {shown} in precondition: {info}, {shown} in object meta: "
+                f"{initial}recondition failed: {title} in precondition: {expected}, {title} in object meta: "
                 f"{stored}"
             )
             raise conflict(kind.group, kind.plural, target.name, why)
         why = (
-            f"the {shown} in the precondition ({info}) does not match the {shown} in record ({stored}). "
+            f"the {title} in the precondition ({expected}) does not match the {title} in record ({stored}). "
             f"The object might have been {happened}"
         )
         raise conflict(kind.group, kind.kind, target.name, why)
 
 
-def _collected(world: ApiWorld, target: ApiTarget, stored: Object, finalizer: str) -> None:
+def _collect_garbage(world: ApiWorld, target: ApiTarget, stored: Object, finalizer: str) -> None:
     """Do the garbage collector's work: remove owner references to `stored`, and then its `finalizer`.
 
     Only the policy `Orphan` is supported. Foreground deletion with dependents raises NotUnderstood.
@@ -179,22 +200,22 @@ def _collected(world: ApiWorld, target: ApiTarget, stored: Object, finalizer: st
     for other in list(world.targets()):
         item = world.current(other)
         owners = item["metadata"].get("ownerReferences") or []
-        others = [owner for owner in owners if owner.get("uid") != uid]
-        if others == owners:
+        other_owners = [owner for owner in owners if owner.get("uid") != uid]
+        if other_owners == owners:
             continue
         if finalizer != _POLICIES["Orphan"]:
             raise NotUnderstood(f"deletion of an object with dependents by {finalizer}")
-        metadata = {**item["metadata"], "ownerReferences": others}
+        metadata = {**item["metadata"], "ownerReferences": other_owners}
         world.store.put(other.kind.label, other.key, {**item, "metadata": metadata})
-    left = [name for name in stored["metadata"]["finalizers"] if name != finalizer]
-    if left or stored["metadata"]["deletionGracePeriodSeconds"]:
-        metadata = {**stored["metadata"], "finalizers": left}
+    other_finalizers = [name for name in stored["metadata"]["finalizers"] if name != finalizer]
+    if other_finalizers or stored["metadata"]["deletionGracePeriodSeconds"]:
+        metadata = {**stored["metadata"], "finalizers": other_finalizers}
         world.store.put(target.kind.label, target.key, {**stored, "metadata": metadata})
     else:
         world.store.remove(target.kind.label, target.key)
 
 
-def _success(target: ApiTarget, item: Object) -> Object:
+def _success_status(target: ApiTarget, item: Object) -> Object:
     """Return the Status with which the server confirms that it has removed `item`."""
     kind = target.kind
     about = details(target.name, kind.group, kind.plural, uid=item["metadata"]["uid"])
@@ -204,10 +225,13 @@ def _success(target: ApiTarget, item: Object) -> Object:
 def remove_pod(world: ApiWorld, target: ApiTarget, options: Object) -> None:
     """Delete an evicted pod, after setting its condition DisruptionTarget."""
     item = world.current(target)
-    _preconditions(target, item, options.get("preconditions") or {})
-    reason = world.condition("DisruptionTarget", "EvictionByEvictionAPI", "Eviction API: evicting")
-    others = [c for c in item["status"].get("conditions") or [] if c["type"] != reason["type"]]
-    status = {**item["status"], "conditions": [*others, reason]}
+    _check_preconditions(target, item, options.get("preconditions") or {})
+    disruption = world.condition("DisruptionTarget", "EvictionByEvictionAPI", "Eviction API: evicting")
+    conditions = item["status"].get("conditions") or []
+    others = [condition for condition in conditions if condition["type"] != disruption["type"]]
+    status = {**item["status"], "conditions": [*others, disruption]}
     world.store.put(target.kind.label, target.key, {**item, "status": status})
-    wanted = {key: value for key, value in (options.get("preconditions") or {}).items() if key == "uid"}
-    delete(world, target, {**options, "preconditions": wanted})
+    uid_precondition = {
+        key: value for key, value in (options.get("preconditions") or {}).items() if key == "uid"
+    }
+    delete(world, target, {**options, "preconditions": uid_precondition})

@@ -98,24 +98,24 @@ def patch_makes_no_object(why: str) -> Refused:
     return invalid("", "", "", ("FieldValueInvalid", "patch", f'Invalid value: "...": {why}'))
 
 
-def precondition_failed(group: str, plural: str, where: str, wanted: str, stored: str) -> Refused:
-    """Return the 409 error for an update whose uid, `wanted`, is not that of the stored object.
+def precondition_failed(group: str, plural: str, etcd_key: str, wanted_uid: str, stored_uid: str) -> Refused:
+    """Return the 409 error for an update whose uid is not that of the stored object.
 
-    `stored` is empty if there is no object. The message is that of the real storage layer, so it names
-    `where`, the object's key in etcd.
+    `stored_uid` is empty if there is no object. The message is that of the real storage layer.
     """
-    why = f"Precondition failed: UID in precondition: {wanted}, UID in object meta: {stored}"
-    name = where.rpartition("/")[2]
-    said = (
-        f"StorageError: invalid object, Code: 4, Key: {where}, ResourceVersion: 0, AdditionalErrorMsg: {why}"
+    why = f"Precondition failed: UID in precondition: {wanted_uid}, UID in object meta: {stored_uid}"
+    name = etcd_key.rpartition("/")[2]
+    message = (
+        f"StorageError: invalid object, Code: 4, Key: {etcd_key}, ResourceVersion: 0, "
+        f"AdditionalErrorMsg: {why}"
     )
-    return conflict(group, plural, name, said)
+    return conflict(group, plural, name, message)
 
 
-def already_exists(group: str, plural: str, name: str, *, going: bool) -> Refused:
-    """An object of this name exists. `going`: it is being deleted."""
-    being = "object is being deleted: " if going else ""
-    message = f'{being}{label(group, plural)} "{name}" already exists'
+def already_exists(group: str, plural: str, name: str, *, is_terminating: bool) -> Refused:
+    """An object of this name exists."""
+    prefix = "object is being deleted: " if is_terminating else ""
+    message = f'{prefix}{label(group, plural)} "{name}" already exists'
     return Refused(409, "AlreadyExists", message, details(name, group, plural))
 
 
@@ -147,8 +147,8 @@ def too_old(version: int, oldest: int) -> Refused:
 
 def invalid(group: str, kind: str, name: str, *causes: Cause) -> Refused:
     """The object breaks rules of its kind; the Status lists every cause."""
-    said = [f"{field}: {message}" for _, field, message in causes]
-    listed = said[0] if len(said) == 1 else f"[{', '.join(said)}]"
+    problems = [f"{field}: {message}" for _, field, message in causes]
+    listed = problems[0] if len(problems) == 1 else f"[{', '.join(problems)}]"
     message = f'{label(group, kind)} "{name}" is invalid: {listed}'
     return Refused(422, "Invalid", message, details(name, group, kind, causes=_causes(causes)))
 
@@ -169,12 +169,12 @@ def unsupported_media_type(accepted: Sequence[str]) -> Refused:
 
 def budget_refused(message: str, retry_after: int = 0) -> Refused:
     """A PodDisruptionBudget refuses an eviction. `retry_after` is in seconds."""
-    about: Object = {"causes": _causes([("DisruptionBudget", "", message)])}
-    said = "Cannot evict pod as it would violate the pod's disruption budget."
+    status_details: Object = {"causes": _causes([("DisruptionBudget", "", message)])}
+    summary = "Cannot evict pod as it would violate the pod's disruption budget."
     if not retry_after:
-        return Refused(429, "TooManyRequests", said, about)
-    about["retryAfterSeconds"] = retry_after
-    return Refused(429, "TooManyRequests", said, about, headers={"Retry-After": str(retry_after)})
+        return Refused(429, "TooManyRequests", summary, status_details)
+    status_details["retryAfterSeconds"] = retry_after
+    return Refused(429, "TooManyRequests", summary, status_details, headers={"Retry-After": str(retry_after)})
 
 
 def _causes(causes: Sequence[Cause]) -> list[Object]:

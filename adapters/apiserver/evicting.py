@@ -10,7 +10,9 @@ from fivespot.adapters.apiserver.selectors import matches_label_selector
 from fivespot.adapters.apiserver.store import Key
 from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
 
-_TWO = "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support."
+_SEVERAL_BUDGETS = (
+    "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support."
+)
 
 
 def evict(world: ApiWorld, target: ApiTarget, body: Object) -> Object:
@@ -31,12 +33,12 @@ def evict(world: ApiWorld, target: ApiTarget, body: Object) -> Object:
     pod = world.current(target)
     may_run = pod["status"].get("phase") not in ("Pending", "Succeeded", "Failed")
     if may_run and not pod["metadata"].get("deletionTimestamp"):
-        _ask_budgets(world, target, pod)
+        _charge_budget(world, target, pod)
     remove_pod(world, target, body.get("deleteOptions") or {})
     return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Success", "code": 201}
 
 
-def _ask_budgets(world: ApiWorld, target: ApiTarget, pod: Object) -> None:
+def _charge_budget(world: ApiWorld, target: ApiTarget, pod: Object) -> None:
     """Charge the eviction to the pod's disruption budget. Refuse it if the pod has several budgets."""
     budgets = [
         (key, budget)
@@ -44,10 +46,10 @@ def _ask_budgets(world: ApiWorld, target: ApiTarget, pod: Object) -> None:
         if key[0] == target.namespace and matches_label_selector(budget["spec"].get("selector"), pod)
     ]
     if len(budgets) > 1:
-        raise Refused(500, "", _TWO)
+        raise Refused(500, "", _SEVERAL_BUDGETS)
     for key, budget in budgets:
-        if not _harmless(pod, budget):
-            _take(world, target, key, budget)
+        if not _is_exempt_from_budget(pod, budget):
+            _use_disruption(world, target, key, budget)
 
 
 def is_ready(item: Object) -> bool:
@@ -56,7 +58,7 @@ def is_ready(item: Object) -> bool:
     return any(entry["type"] == "Ready" and entry["status"] == "True" for entry in conditions)
 
 
-def _harmless(pod: Object, budget: Object) -> bool:
+def _is_exempt_from_budget(pod: Object, budget: Object) -> bool:
     """Whether the pod can be evicted without using the disruption budget.
 
     That is so for a pod that is not Ready, if the budget has enough healthy pods or the policy `AlwaysAllow`.
@@ -64,28 +66,25 @@ def _harmless(pod: Object, budget: Object) -> bool:
     if is_ready(pod):
         return False
     status = budget["status"]
-    enough = bool(status.get("currentHealthy", 0) >= status.get("desiredHealthy", 0) > 0)
-    return enough or budget["spec"].get("unhealthyPodEvictionPolicy") == "AlwaysAllow"
+    has_enough_healthy = bool(status.get("currentHealthy", 0) >= status.get("desiredHealthy", 0) > 0)
+    return has_enough_healthy or budget["spec"].get("unhealthyPodEvictionPolicy") == "AlwaysAllow"
 
 
-def _take(world: ApiWorld, target: ApiTarget, key: Key, budget: Object) -> None:
-    """Use up one allowed disruption of the budget, or refuse the eviction.
-
-    `target` is the pod, and `key` is the budget's namespace and name.
-    """
+def _use_disruption(world: ApiWorld, pod: ApiTarget, budget_key: Key, budget: Object) -> None:
+    """Use up one allowed disruption of the budget, or refuse the eviction."""
     status = budget["status"]
-    name = key[1]
+    _, name = budget_key
     if status.get("observedGeneration", 0) < budget["metadata"]["generation"]:
         raise budget_refused(f"The disruption budget {name} is still being processed by the server.", 10)
     allowed = status.get("disruptionsAllowed", 0)
     if allowed <= 0:
-        wanted = status.get("desiredHealthy", 0)
-        there = status.get("currentHealthy", 0)
-        if there <= wanted:
+        desired = status.get("desiredHealthy", 0)
+        healthy = status.get("currentHealthy", 0)
+        if healthy <= desired:
             raise budget_refused(
-                f"The disruption budget {name} needs {wanted} healthy pods and has {there} currently"
+                f"The disruption budget {name} needs {desired} healthy pods and has {healthy} currently"
             )
         raise budget_refused(f"The disruption budget {name} does not allow evicting pods currently")
-    disrupted = {**(status.get("disruptedPods") or {}), target.name: world.now()}
+    disrupted = {**(status.get("disruptedPods") or {}), pod.name: world.now()}
     status = {**status, "disruptionsAllowed": allowed - 1, "disruptedPods": disrupted}
-    world.store.put(BUDGET.label, key, {**budget, "status": status})
+    world.store.put(BUDGET.label, budget_key, {**budget, "status": status})

@@ -11,7 +11,7 @@ from aiohttp import web
 from fivespot.adapters.apiserver import openapi
 from fivespot.adapters.apiserver.errors import NotServed, NotUnderstood, Object, Refused, unauthorized
 from fivespot.adapters.apiserver.operations import Content, perform, target_of
-from fivespot.adapters.apiserver.requests import RequestInfo, asked
+from fivespot.adapters.apiserver.requests import RequestInfo, parse_request
 from fivespot.adapters.apiserver.watching import Stream
 from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
 
@@ -56,8 +56,10 @@ class RequestHandler:
 
     def _failed(self, problem: Exception) -> None:
         """Log a request that the server does not support, or a defect of the server."""
-        known = isinstance(problem, NotUnderstood)
-        _LOG.warning("answered 501 Not Implemented: %s", problem, exc_info=None if known else problem)
+        is_unsupported = isinstance(problem, NotUnderstood)
+        _LOG.warning(
+            "answered 501 Not Implemented: %s", problem, exc_info=None if is_unsupported else problem
+        )
 
     async def _answer(self, request: web.BaseRequest) -> web.StreamResponse:
         """Parse an HTTP request into its user, verb, resource and content, and return the response."""
@@ -66,7 +68,7 @@ class RequestHandler:
         if len(set(names)) != len(names):
             raise NotUnderstood(f"a query that repeats itself: {request.query_string}")
         query = dict(request.query)
-        what = asked(request.method, request.raw_path.partition("?")[0], query)
+        what = parse_request(request.method, request.raw_path.partition("?")[0], query)
         content = Content(
             query=query,
             body=body,

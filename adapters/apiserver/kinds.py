@@ -69,7 +69,11 @@ class ApiKind:
 _CONDITIONS: dict[Path, Merging] = {("status", "conditions"): ("type",)}
 _META: dict[Path, Merging] = {("metadata", "finalizers"): "set", ("metadata", "ownerReferences"): ("uid",)}
 _V1 = frozenset({"v1"})
-_SPECIFIED = frozenset({"spec", "status"})
+_SPEC_AND_STATUS = frozenset({"spec", "status"})
+
+
+def _selectable_metadata(*, namespaced: bool) -> frozenset[str]:
+    return frozenset({"metadata.name", "metadata.namespace"} if namespaced else {"metadata.name"})
 
 
 def _built_in(
@@ -81,7 +85,7 @@ def _built_in(
     ApiKind.
     """
     merging = {**_META, **more.pop("merging", {})}
-    names = {"metadata.name", *(["metadata.namespace"] if namespaced else []), *more.pop("selectable", ())}
+    selectable = _selectable_metadata(namespaced=namespaced).union(more.pop("selectable", ()))
     return ApiKind(
         group=group,
         plural=plural,
@@ -90,7 +94,7 @@ def _built_in(
         namespaced=namespaced,
         fields=frozenset(fields),
         merging=merging,
-        selectable=frozenset(names),
+        selectable=selectable,
         **more,
     )
 
@@ -99,7 +103,7 @@ NAMESPACE = _built_in(
     "",
     "namespaces",
     "Namespace",
-    *_SPECIFIED,
+    *_SPEC_AND_STATUS,
     namespaced=False,
     short=("ns",),
     status=_V1,
@@ -110,7 +114,7 @@ NODE = _built_in(
     "",
     "nodes",
     "Node",
-    *_SPECIFIED,
+    *_SPEC_AND_STATUS,
     namespaced=False,
     short=("no",),
     status=_V1,
@@ -122,7 +126,7 @@ POD = _built_in(
     "",
     "pods",
     "Pod",
-    *_SPECIFIED,
+    *_SPEC_AND_STATUS,
     short=("po",),
     status=_V1,
     generation=True,
@@ -133,7 +137,7 @@ BUDGET = _built_in(
     "policy",
     "poddisruptionbudgets",
     "PodDisruptionBudget",
-    *_SPECIFIED,
+    *_SPEC_AND_STATUS,
     short=("pdb",),
     status=_V1,
     generation=True,
@@ -144,7 +148,7 @@ CRD = _built_in(
     "apiextensions.k8s.io",
     "customresourcedefinitions",
     "CustomResourceDefinition",
-    *_SPECIFIED,
+    *_SPEC_AND_STATUS,
     namespaced=False,
     short=("crd", "crds"),
     status=_V1,
@@ -190,7 +194,9 @@ _BUILT_IN = (
     ),
     CORE_EVENT,
     _built_in("coordination.k8s.io", "leases", "Lease", "spec", unconditional=False, created_on_update=True),
-    _built_in("apps", "daemonsets", "DaemonSet", *_SPECIFIED, status=_V1, generation=True, short=("ds",)),
+    _built_in(
+        "apps", "daemonsets", "DaemonSet", *_SPEC_AND_STATUS, status=_V1, generation=True, short=("ds",)
+    ),
     BUDGET,
     CRD,
     _built_in(
@@ -231,7 +237,9 @@ class Kinds:
         for kind in self._kinds.values():
             if kind.group and kind.versions:
                 found.setdefault(kind.group, set()).update(kind.versions)
-        return {group: sorted(versions, key=_rank, reverse=True) for group, versions in found.items()}
+        return {
+            group: sorted(versions, key=_version_priority, reverse=True) for group, versions in found.items()
+        }
 
     def in_version(self, group: str, version: str) -> list[ApiKind]:
         """Return the kinds that a group serves in a version."""
@@ -246,13 +254,8 @@ class Kinds:
 def kind_of(crd: Object) -> ApiKind:
     """Return the kind that a CRD defines. Raise NotUnderstood if it uses a feature that the server lacks."""
     spec = crd["spec"]
-    names = crd["spec"]["names"]
-    if (strategy := (spec.get("conversion") or {}).get("strategy", "None")) != "None":
-        raise NotUnderstood(f"conversion by {strategy}")
-    for version in spec["versions"]:
-        subresources = set(version.get("subresources") or {})
-        if unknown := (subresources - {"status"}) | ({"selectableFields"} & set(version)):
-            raise NotUnderstood(f"{unknown} in the definition of {names['kind']}")
+    names = spec["names"]
+    _refuse_unsupported_features(spec)
     served = [version for version in spec["versions"] if version["served"]]
     return ApiKind(
         group=spec["group"],
@@ -260,16 +263,14 @@ def kind_of(crd: Object) -> ApiKind:
         kind=names["kind"],
         singular=names.get("singular") or names["kind"].lower(),
         namespaced=spec["scope"] == "Namespaced",
-        versions=tuple(sorted((version["name"] for version in served), key=_rank, reverse=True)),
+        versions=tuple(sorted((version["name"] for version in served), key=_version_priority, reverse=True)),
         status=frozenset(
             version["name"] for version in served if "status" in (version.get("subresources") or {})
         ),
         custom=True,
         generation=True,
         unconditional=False,
-        selectable=frozenset(
-            {"metadata.name", *(["metadata.namespace"] if spec["scope"] == "Namespaced" else [])}
-        ),
+        selectable=_selectable_metadata(namespaced=spec["scope"] == "Namespaced"),
         schemas={version["name"]: version["schema"]["openAPIV3Schema"] for version in served},
         columns={version["name"]: version.get("additionalPrinterColumns") or [] for version in served},
         short=tuple(names.get("shortNames") or ()),
@@ -277,9 +278,22 @@ def kind_of(crd: Object) -> ApiKind:
     )
 
 
-def _rank(version: str) -> tuple[int, int, int, str]:
+def _refuse_unsupported_features(crd_spec: Object) -> None:
+    conversion = crd_spec.get("conversion") or {}
+    strategy = conversion.get("strategy", "None")
+    if strategy != "None":
+        raise NotUnderstood(f"conversion by {strategy}")
+    for version in crd_spec["versions"]:
+        subresources = set(version.get("subresources") or {})
+        unsupported = (subresources - {"status"}) | ({"selectableFields"} & set(version))
+        if unsupported:
+            raise NotUnderstood(f"{unsupported} in the definition of {crd_spec['names']['kind']}")
+
+
+def _version_priority(version: str) -> tuple[int, int, int, str]:
     """Return a key for the real server's order: v2, v1, v1beta2, v1beta1, v1alpha1, others; highest first."""
     if match := re.fullmatch(r"v([1-9][0-9]*)(?:(alpha|beta)([1-9][0-9]*))?", version):
-        maturity = {None: 3, "beta": 2, "alpha": 1}[match[2]]
-        return maturity, int(match[1]), int(match[3] or 0), version
+        major, stage, stage_number = match.groups()
+        maturity = {None: 3, "beta": 2, "alpha": 1}[stage]
+        return maturity, int(major), int(stage_number or 0), version
     return 0, 0, 0, version

@@ -15,26 +15,29 @@ def with_manager(old: Object, new: Object, manager: str, time: str) -> Object:
     As on a real server, `manager` takes the fields that it has changed from the other managers, and gets
     `time`. Only annotations and the top-level fields of spec are recorded.
     """
-    before = _fields(old)
-    after = _fields(new)
+    before = _recorded_fields(old)
+    after = _recorded_fields(new)
     changed = {path for path, value in after.items() if before.get(path) != value}
-    found = {entry["manager"]: entry for entry in old["metadata"].get("managedFields") or []}
-    owned = {name: _paths(entry["fieldsV1"]) & after.keys() - changed for name, entry in found.items()}
-    times = {name: entry["time"] for name, entry in found.items()}
+    old_entries = {entry["manager"]: entry for entry in old["metadata"].get("managedFields") or []}
+    unchanged = after.keys() - changed
+    owned = {name: _leaf_paths(entry["fieldsV1"]) & unchanged for name, entry in old_entries.items()}
+    times = {name: entry["time"] for name, entry in old_entries.items()}
     if changed:
         owned[manager] = owned.get(manager, set()) | changed
         times[manager] = time
-    same = {"operation": "Update", "apiVersion": new["apiVersion"], "fieldsType": "FieldsV1"}
+    common = {"operation": "Update", "apiVersion": new["apiVersion"], "fieldsType": "FieldsV1"}
     entries = [
-        {"manager": name, "time": times[name], **same, "fieldsV1": _tree(paths)}
+        {"manager": name, "time": times[name], **common, "fieldsV1": _tree(paths)}
         for name, paths in owned.items()
         if paths
     ]
     metadata = {key: value for key, value in new["metadata"].items() if key != "managedFields"}
-    return {**new, "metadata": metadata | ({"managedFields": entries} if entries else {})}
+    if entries:
+        metadata["managedFields"] = entries
+    return {**new, "metadata": metadata}
 
 
-def _fields(item: Object) -> dict[tuple[str, ...], object]:
+def _recorded_fields(item: Object) -> dict[tuple[str, ...], object]:
     """Return the values of an object's annotations and spec fields, by their paths in `fieldsV1`."""
     annotations = item["metadata"].get("annotations") or {}
     spec = item.get("spec") or {}
@@ -44,9 +47,15 @@ def _fields(item: Object) -> dict[tuple[str, ...], object]:
     }
 
 
-def _paths(tree: Object) -> set[tuple[str, ...]]:
+def _leaf_paths(tree: Object) -> set[tuple[str, ...]]:
     """Return the path to each leaf of a `fieldsV1` tree. This is the inverse of `_tree`."""
-    return {(key, *rest) for key, below in tree.items() for rest in _paths(below) or [()]}
+    paths: set[tuple[str, ...]] = set()
+    for key, subtree in tree.items():
+        if subtree:
+            paths.update((key, *rest) for rest in _leaf_paths(subtree))
+        else:
+            paths.add((key,))
+    return paths
 
 
 def _tree(paths: set[tuple[str, ...]]) -> Object:

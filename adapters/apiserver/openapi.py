@@ -15,7 +15,7 @@ V2_DOCUMENT: Final = b"\n\x032.0"
 def index(kinds: Kinds) -> Object:
     """Return the index at /openapi/v3, which links one OpenAPI document for each version of each group."""
     versions = {("", "v1")} | {(group, name) for group, names in kinds.groups().items() for name in names}
-    paths = (_path(group, version) for group, version in sorted(versions))
+    paths = (_group_version_path(group, version) for group, version in sorted(versions))
     return {"paths": {path: {"serverRelativeURL": f"/openapi/v3/{path}"} for path in paths}}
 
 
@@ -27,31 +27,31 @@ def document(kinds: Kinds, group: str, version: str) -> Object:
     return {
         "openapi": "3.0.0",
         "info": {"title": "Kubernetes", "version": "v1.37.2"},
-        "paths": {path: item for kind in served for path, item in _paths(kind, version).items()},
-        "components": {"schemas": {_name(kind, version): _schema(kind, version) for kind in served}},
+        "paths": {path: item for kind in served for path, item in _path_items(kind, version).items()},
+        "components": {"schemas": {_schema_name(kind, version): _schema(kind, version) for kind in served}},
     }
 
 
-def _path(group: str, version: str) -> str:
+def _group_version_path(group: str, version: str) -> str:
     return f"apis/{group}/{version}" if group else f"api/{version}"
 
 
-def _name(kind: ApiKind, version: str) -> str:
+def _schema_name(kind: ApiKind, version: str) -> str:
     """Return the name of a kind's OpenAPI schema: the group reversed, the version and the kind."""
     return f"{'.'.join(reversed(kind.group.split('.')))}.{version}.{kind.kind}".lstrip(".")
 
 
-def _paths(kind: ApiKind, version: str) -> Object:
+def _path_items(kind: ApiKind, version: str) -> Object:
     """Return the OpenAPI paths of a kind's collection and of its objects.
 
     The writes list the parameter `fieldValidation`, by which kubectl sees that the server validates fields.
     """
-    home = "/namespaces/{namespace}" if kind.namespaced else ""
-    collection = f"/{_path(kind.group, version)}{home}/{kind.plural}"
-    content = {_JSON: {"schema": {"$ref": f"#/components/schemas/{_name(kind, version)}"}}}
-    named = {"group": kind.group, "version": version, "kind": kind.kind}
+    namespace_part = "/namespaces/{namespace}" if kind.namespaced else ""
+    collection = f"/{_group_version_path(kind.group, version)}{namespace_part}/{kind.plural}"
+    content = {_JSON: {"schema": {"$ref": f"#/components/schemas/{_schema_name(kind, version)}"}}}
+    group_version_kind = {"group": kind.group, "version": version, "kind": kind.kind}
     operation = {
-        "x-kubernetes-group-version-kind": named,
+        "x-kubernetes-group-version-kind": group_version_kind,
         "responses": {"200": {"description": "OK", "content": content}},
     }
     validation = {"name": "fieldValidation", "in": "query", "schema": {"type": "string"}}

@@ -26,7 +26,7 @@ from fivespot.adapters.apiserver.errors import (
     unrecognized,
     unsupported_media_type,
 )
-from fivespot.adapters.apiserver.kinds import POD
+from fivespot.adapters.apiserver.kinds import POD, ApiKind
 from fivespot.adapters.apiserver.requests import RequestInfo
 from fivespot.adapters.apiserver.strategic import strategically_merged
 from fivespot.adapters.apiserver.tables import table, wants_table
@@ -39,7 +39,7 @@ _STRATEGIC = "application/strategic-merge-patch+json"
 _APPLY = "application/apply-patch+yaml"
 _PATCHES = (_JSON_PATCH, _MERGE_PATCH, _APPLY)
 _BODIES = ("application/json", "application/yaml", "application/vnd.kubernetes.protobuf")
-_LIMIT = 3 * 1024 * 1024
+_MAX_BODY_BYTES = 3 * 1024 * 1024
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -63,12 +63,12 @@ def target_of(world: ApiWorld, info: RequestInfo) -> ApiTarget:
         raise world.kinds.unknown_path(info.group)
     if kind.namespaced and not info.namespace and not info.collection:
         raise world.kinds.unknown_path(info.group)
-    if info.collection != (info.verb in ("list", "watch", "create") and not info.subresource):
+    needs_collection = info.verb in ("list", "watch", "create") and not info.subresource
+    if info.collection != needs_collection:
         raise method_not_allowed()
     if info.verb == "create" and kind.namespaced and not info.namespace:
         raise method_not_allowed()
-    known = {"status"} if info.version in kind.status else set()
-    if info.subresource and info.subresource not in known | ({"eviction"} if kind is POD else set()):
+    if info.subresource and not _has_subresource(kind, info.version, info.subresource):
         raise not_found(kind.group, kind.plural, info.name) if kind.custom else no_such_path()
     return ApiTarget(
         kind=kind,
@@ -78,6 +78,12 @@ def target_of(world: ApiWorld, info: RequestInfo) -> ApiTarget:
         name="" if info.collection else info.name,
         subresource=info.subresource,
     )
+
+
+def _has_subresource(kind: ApiKind, version: str, subresource: str) -> bool:
+    if subresource == "status":
+        return version in kind.status
+    return subresource == "eviction" and kind is POD
 
 
 def perform(world: ApiWorld, info: RequestInfo, content: Content) -> tuple[int, Object]:
@@ -92,12 +98,14 @@ def perform(world: ApiWorld, info: RequestInfo, content: Content) -> tuple[int, 
             raise NotUnderstood(f"{info.verb} of {info.resource}")
         return 200, discovery.document(world.kinds, info.resource)
     target = replace(target_of(world, info), manager=content.query.get("fieldManager", "unknown"))
-    if len(content.body) > _LIMIT:
-        raise Refused(413, "RequestEntityTooLarge", f"Request entity too large: limit is {_LIMIT}", {})
+    if len(content.body) > _MAX_BODY_BYTES:
+        raise Refused(
+            413, "RequestEntityTooLarge", f"Request entity too large: limit is {_MAX_BODY_BYTES}", {}
+        )
     if info.subresource and info.verb in ("create", "delete"):
         if info.subresource != "eviction" or info.verb != "create":
             raise method_not_allowed()
-        return 201, evicting.evict(world, target, _body(target, content))
+        return 201, evicting.evict(world, target, _decode_body(target, content))
     if info.subresource == "eviction":
         raise method_not_allowed()
     return _OPERATIONS[info.verb](world, target, content)
@@ -123,26 +131,32 @@ def _list(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Ob
 
 def _create(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
     """Handle a POST. Return the HTTP status and the created object."""
-    body = _known(target, content, _body(target, content))
+    body = _decode_body(target, content)
+    _refuse_unknown_fields(target, content, body)
     return 201, shown(target, writing.create(world, target, body, dry_run="dryRun" in content.query))
 
 
 def _update(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
     """Handle a PUT. Return the HTTP status (201 if the object is new) and the object."""
-    body = _known(target, content, _body(target, content))
-    item, new = writing.put(world, target, body)
-    return 201 if new else 200, shown(target, item)
+    body = _decode_body(target, content)
+    _refuse_unknown_fields(target, content, body)
+    item, is_new = writing.put(world, target, body)
+    code = 201 if is_new else 200
+    return code, shown(target, item)
 
 
 def _delete(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
     """Handle a DELETE. Return the HTTP status, and the object or the Status of its removal."""
-    response = deleting.delete(world, target, _body(target, content) if content.body else {})
-    return 200, response if response.get("kind") == "Status" else shown(target, response)
+    options = _decode_body(target, content) if content.body else {}
+    response = deleting.delete(world, target, options)
+    if response.get("kind") == "Status":
+        return 200, response
+    return 200, shown(target, response)
 
 
-def _changed(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
+def _patch(world: ApiWorld, target: ApiTarget, content: Content) -> tuple[int, Object]:
     """Handle a PATCH. Return the HTTP status and the patched object."""
-    return 200, shown(target, writing.patch(world, target, _patch(target, content)))
+    return 200, shown(target, writing.patch(world, target, _patch_function(target, content)))
 
 
 _OPERATIONS: dict[str, Callable[[ApiWorld, ApiTarget, Content], tuple[int, Object]]] = {
@@ -150,19 +164,19 @@ _OPERATIONS: dict[str, Callable[[ApiWorld, ApiTarget, Content], tuple[int, Objec
     "list": _list,
     "create": _create,
     "update": _update,
-    "patch": _changed,
+    "patch": _patch,
     "delete": _delete,
 }
 
 
-def _patch(target: ApiTarget, content: Content) -> Callable[[Object], Object]:
+def _patch_function(target: ApiTarget, content: Content) -> Callable[[Object], Object]:
     """Return the function that applies the patch in a request.
 
     The content type selects a JSON patch, a merge patch or, for built-in kinds, a strategic merge patch.
     Raise Refused for a malformed patch or another type, and NotUnderstood for server-side apply.
     """
-    strategic = content.type == _STRATEGIC and not target.kind.custom
-    if content.type not in _PATCHES and not strategic:
+    is_strategic = content.type == _STRATEGIC and not target.kind.custom
+    if content.type not in _PATCHES and not is_strategic:
         if target.kind.custom:
             raise unsupported_media_type(_PATCHES)
         raise Refused(415, "UnsupportedMediaType", "415: Unsupported Media Type", {})
@@ -173,32 +187,31 @@ def _patch(target: ApiTarget, content: Content) -> Callable[[Object], Object]:
     except msgspec.DecodeError as error:
         raise bad_request("invalid JSON patch") from error
     if content.type == _JSON_PATCH:
-        return lambda item: patches.operated(item, patch)
+        return lambda item: patches.apply_json_patch(item, patch)
     if not isinstance(patch, dict):
         shape = "array" if isinstance(patch, list) else "value"
-        said = f"json: cannot unmarshal {shape} into Go value of type map[string]interface {{}}"
-        raise bad_request(f"error decoding patch: {said}")
-    _known(target, content, patch)
-    if strategic:
+        why = f"json: cannot unmarshal {shape} into Go value of type map[string]interface {{}}"
+        raise bad_request(f"error decoding patch: {why}")
+    _refuse_unknown_fields(target, content, patch)
+    if is_strategic:
         return lambda item: strategically_merged(item, patch, target.kind.merging)
     return lambda item: merged(item, patch)
 
 
-def _known(target: ApiTarget, content: Content, body: Object) -> Object:
-    """Return the body. With `fieldValidation=Strict`, refuse it if it has unknown fields."""
+def _refuse_unknown_fields(target: ApiTarget, content: Content, body: Object) -> None:
+    """With `fieldValidation=Strict`, refuse a body that has unknown fields."""
     if content.query.get("fieldValidation") != "Strict":
-        return body
+        return
     if fields := schemas.unknown(target.kind, target.version, body):
         kind = target.kind.kind
-        said = ", ".join(f'unknown field "{field}"' for field in fields)
+        problems = ", ".join(f'unknown field "{field}"' for field in fields)
         raise bad_request(
             f'{kind} in version "{target.version}" cannot be handled as a {kind}: '
-            f"strict decoding error: {said}"
+            f"strict decoding error: {problems}"
         )
-    return body
 
 
-def _body(target: ApiTarget, content: Content) -> Object:
+def _decode_body(target: ApiTarget, content: Content) -> Object:
     """Decode a request's body from JSON or protobuf. Raise Refused if it is no object in these formats."""
     if content.type == protobuf.MEDIA_TYPE:
         return protobuf.decode(content.body)

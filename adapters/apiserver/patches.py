@@ -7,7 +7,7 @@ from typing import Any
 from fivespot.adapters.apiserver.errors import bad_request, unprocessable
 
 
-def operated(document: Any, operations: Any) -> Any:
+def apply_json_patch(document: Any, operations: Any) -> Any:
     """Apply a whole JSON patch. Raise Refused if it is malformed, a `test` fails, or a path is missing."""
     if not isinstance(operations, list):
         raise bad_request(
@@ -20,19 +20,19 @@ def operated(document: Any, operations: Any) -> Any:
                 "error decoding patch: json: cannot unmarshal into Go value of type handlers.jsonPatchOp"
             )
         try:
-            result = _operate(result, operation)
+            result = _apply_operation(result, operation)
         except (LookupError, TypeError, ValueError) as error:
             raise unprocessable() from error
     return result
 
 
-def _operate(document: Any, operation: Mapping[str, Any]) -> Any:
+def _apply_operation(document: Any, operation: Mapping[str, Any]) -> Any:
     """Apply one operation of a JSON patch, in place if possible, and return the document."""
     kind = operation["op"]
-    path = _pointer(operation["path"])
+    path = _split_pointer(operation["path"])
     match kind:
         case "test":
-            if _there(document, path) != operation.get("value"):
+            if _get_or_none(document, path) != operation.get("value"):
                 raise ValueError(path)
         case "remove":
             _remove(document, path)
@@ -46,7 +46,7 @@ def _operate(document: Any, operation: Mapping[str, Any]) -> Any:
         case "add":
             _add(document, path, operation["value"])
         case "move" | "copy":
-            source = _pointer(operation["from"])
+            source = _split_pointer(operation["from"])
             value = deepcopy(_get(document, source))
             if kind == "move":
                 _remove(document, source)
@@ -56,7 +56,7 @@ def _operate(document: Any, operation: Mapping[str, Any]) -> Any:
     return document
 
 
-def _pointer(text: str) -> list[str]:
+def _split_pointer(text: str) -> list[str]:
     """Split a JSON pointer (RFC 6901) such as `/spec/taints/0` into its unescaped keys."""
     if text and not text.startswith("/"):
         raise ValueError(text)
@@ -77,10 +77,12 @@ def _get(document: Any, path: list[str]) -> Any:
     return document
 
 
-def _there(document: Any, path: list[str]) -> Any:
+def _get_or_none(document: Any, path: list[str]) -> Any:
     """Return the value at a path, or None if the last mapping lacks the key."""
     container = _get(document, path[:-1])
-    return container.get(path[-1]) if path and isinstance(container, dict) else _get(document, path)
+    if path and isinstance(container, dict):
+        return container.get(path[-1])
+    return _get(document, path)
 
 
 def _remove(document: Any, path: list[str]) -> None:

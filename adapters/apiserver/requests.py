@@ -57,7 +57,7 @@ class RequestInfo:
         return self.resource.startswith("/")
 
 
-def asked(method: str, raw_path: str, query: Mapping[str, str]) -> RequestInfo:
+def parse_request(method: str, raw_path: str, query: Mapping[str, str]) -> RequestInfo:
     """Return the operation that a request asks for, by its method, path and query.
 
     Raises:
@@ -73,13 +73,10 @@ def asked(method: str, raw_path: str, query: Mapping[str, str]) -> RequestInfo:
             pass
         case _:
             return RequestInfo(verb=_VERBS.get(method, "get"), resource=raw_path.rstrip("/") or "/")
-    namespace = ""
-    match rest:
-        case ["namespaces", home, plural, *more] if plural not in ("status", "finalize"):
-            namespace = home
-            rest = [plural, *more]
-    plural, name, subresource, *more = *rest, *([""] * (3 - len(rest)))
-    if more:
+    namespace, rest = _split_off_namespace(rest)
+    padding = [""] * (3 - len(rest))
+    plural, name, subresource, *surplus = rest + padding
+    if surplus:
         raise NotUnderstood(raw_path)
     verb = _verb(method, name, query)
     if unknown := set(query) - _QUERY[verb]:
@@ -96,6 +93,15 @@ def asked(method: str, raw_path: str, query: Mapping[str, str]) -> RequestInfo:
         subresource=subresource,
         collection=not name,
     )
+
+
+def _split_off_namespace(parts: list[str]) -> tuple[str, list[str]]:
+    """Return the namespace at the start of a resource's path, if any, and the remaining parts."""
+    match parts:
+        # `status` and `finalize` are subresources of the Namespace itself.
+        case ["namespaces", namespace, plural, *rest] if plural not in ("status", "finalize"):
+            return namespace, [plural, *rest]
+    return "", parts
 
 
 def _verb(method: str, name: str, query: Mapping[str, str]) -> str:

@@ -19,14 +19,23 @@ def broken_rules(schema: Object, item: Object, old: Object | None) -> Iterator[C
     This server cannot evaluate CEL. It runs the Python equivalent of each rule that it knows, and skips the
     others. `old` is the object before an update; without it, transition rules pass.
     """
-    of_spec = (schema.get("properties") or {}).get("spec") or {}
-    for at, part, value in (("", schema, item), ("spec.", of_spec, item.get("spec") or {})):
-        for stated in part.get("x-kubernetes-validations") or ():
-            if (rule := _BY_CEL.get(stated["rule"])) is None:
-                continue
-            if (old is None or rule.holds(value, old)) if rule.transition else rule.holds(value):
-                continue
-            if rule.requires:
-                yield "FieldValueRequired", at + rule.field, f"Required value: {rule.remedy}"
-            else:
-                yield "FieldValueInvalid", at + rule.field, f"Invalid value: {rule.remedy}"
+    spec_schema = (schema.get("properties") or {}).get("spec") or {}
+    yield from _broken_rules_at("", schema, item, old)
+    yield from _broken_rules_at("spec.", spec_schema, item.get("spec") or {}, old)
+
+
+def _broken_rules_at(path_prefix: str, schema: Object, value: Object, old: Object | None) -> Iterator[Cause]:
+    for validation in schema.get("x-kubernetes-validations") or ():
+        rule = _BY_CEL.get(validation["rule"])
+        if rule is None:
+            continue
+        if rule.transition:
+            is_broken = old is not None and not rule.holds(value, old)
+        else:
+            is_broken = not rule.holds(value)
+        if not is_broken:
+            continue
+        if rule.requires:
+            yield "FieldValueRequired", path_prefix + rule.field, f"Required value: {rule.remedy}"
+        else:
+            yield "FieldValueInvalid", path_prefix + rule.field, f"Invalid value: {rule.remedy}"

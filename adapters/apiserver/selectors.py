@@ -20,10 +20,11 @@ def selector(kind: ApiKind, labels: str, fields: str) -> Selector:
     Raises:
         Refused: a selector is malformed, or names a field that the kind cannot be selected by.
     """
-    wanted = [*_labels(labels), *(_field_selector(kind, part) for part in fields.split(",") if part)]
+    predicates = _label_predicates(labels)
+    predicates += [_field_predicate(kind, term) for term in fields.split(",") if term]
     if kind is CORE_EVENT:
-        return lambda item: all(test(core_event(item)) for test in wanted)
-    return lambda item: all(test(item) for test in wanted)
+        return lambda item: all(predicate(core_event(item)) for predicate in predicates)
+    return lambda item: all(predicate(item) for predicate in predicates)
 
 
 def matches_label_selector(wanted: Mapping[str, Any] | None, item: Object) -> bool:
@@ -36,21 +37,23 @@ def matches_label_selector(wanted: Mapping[str, Any] | None, item: Object) -> bo
     if any(labels.get(key) != value for key, value in (wanted.get("matchLabels") or {}).items()):
         return False
     return all(
-        _holds(labels, rule["key"], rule["operator"].lower(), rule.get("values") or [])
+        _satisfies_expression(labels, rule["key"], rule["operator"].lower(), rule.get("values") or [])
         for rule in wanted.get("matchExpressions") or []
     )
 
 
-def _labels(text: str) -> list[Selector]:
+def _label_predicates(text: str) -> list[Selector]:
     """Parse a request's `labelSelector` into a list with one predicate; an empty list if it has no terms."""
     try:
-        wanted = parse_selector(text) if text else []
+        requirements = parse_selector(text) if text else []
     except InvalidSpec as error:
         raise bad_request(f"unable to parse requirement: {error.value}") from error
-    return [lambda item: all(one.holds(labels_of(item)) for one in wanted)] if wanted else []
+    if not requirements:
+        return []
+    return [lambda item: all(requirement.holds(labels_of(item)) for requirement in requirements)]
 
 
-def _holds(labels: Mapping[str, str], key: str, operator: str, values: list[str]) -> bool:
+def _satisfies_expression(labels: Mapping[str, str], key: str, operator: str, values: list[str]) -> bool:
     """Whether labels satisfy one entry of `matchExpressions`. `operator` is in lower case."""
     if operator in ("in", "notin"):
         return Requirement(key, values, operator == "notin").holds(labels)
@@ -59,26 +62,28 @@ def _holds(labels: Mapping[str, str], key: str, operator: str, values: list[str]
     raise NotUnderstood(f"the label operator {operator}")
 
 
-def _field_selector(kind: ApiKind, text: str) -> Selector:
+def _field_predicate(kind: ApiKind, text: str) -> Selector:
     """Return the predicate for one term of a `fieldSelector`, such as `spec.nodeName=desk-7`."""
     if not (match := re.fullmatch(r"([A-Za-z.]+)(==|=|!=)(.*)", text)):
         raise bad_request(f"invalid selector: '{text}'; can't understand '{text}'")
     path, operator, value = match.groups()
     if path not in kind.selectable:
         raise _no_such_field(kind, path)
-    equal = operator != "!="
-    return lambda item: (_field(item, path) == value) is equal
+    if operator == "!=":
+        return lambda item: _field_text(item, path) != value
+    return lambda item: _field_text(item, path) == value
 
 
 def _no_such_field(kind: ApiKind, path: str) -> Refused:
     """Return the error for a field that a kind cannot be selected by. Its wording depends on the kind."""
-    if kind.custom or kind.selectable - {"metadata.name", "metadata.namespace"} or kind.plural == "events":
+    has_own_selectors = bool(kind.selectable - {"metadata.name", "metadata.namespace"})
+    if kind.custom or has_own_selectors or kind.plural == "events":
         return bad_request(f"field label not supported: {path}")
     known = '"metadata.name", "metadata.namespace"'
     return bad_request(f'"{path}" is not a known field selector: only {known}')
 
 
-def _field(item: Object, path: str) -> str:
+def _field_text(item: Object, path: str) -> str:
     """Return the value at a dotted path as the text that a field selector compares."""
     value = value_at(item, *path.split("."))
     if path == "spec.unschedulable":

@@ -6,7 +6,7 @@ from typing import Any, Final
 from fivespot.adapters.apiserver.errors import NotUnderstood
 from fivespot.adapters.apiserver.kinds import Merging, Path
 
-_HOW: Final = "$patch"
+_DIRECTIVE: Final = "$patch"
 _ORDER: Final = "$setElementOrder/"
 _DELETED: Final = "$deleteFromPrimitiveList/"
 
@@ -21,8 +21,8 @@ def strategically_merged(document: Any, patch: Any, merging: Mapping[Path, Mergi
     """
     if not isinstance(patch, Mapping):
         return patch
-    if patch.get(_HOW) == "replace":
-        return {key: value for key, value in patch.items() if key != _HOW}
+    if patch.get(_DIRECTIVE) == "replace":
+        return {key: value for key, value in patch.items() if key != _DIRECTIVE}
     result = dict(document) if isinstance(document, Mapping) else {}
     for key, value in patch.items():
         if key.startswith(_ORDER):
@@ -35,23 +35,23 @@ def strategically_merged(document: Any, patch: Any, merging: Mapping[Path, Mergi
         elif value is None:
             result.pop(key, None)
         elif isinstance(value, list):
-            result[key] = _list(result.get(key) or [], value, merging, (*at, key))
+            result[key] = _merged_list(result.get(key) or [], value, merging, (*at, key))
         else:
             result[key] = strategically_merged(result.get(key), value, merging, (*at, key))
     return result
 
 
-def _list(items: list[Any], patch: list[Any], merging: Mapping[Path, Merging], at: Path) -> list[Any]:
+def _merged_list(items: list[Any], patch: list[Any], merging: Mapping[Path, Merging], at: Path) -> list[Any]:
     """Merge a patch into a list as `merging` says for its path: as a set, by key, or by replacing it."""
-    if (how := merging.get(at)) is None:
+    if (merge_keys := merging.get(at)) is None:
         return patch
-    if how == "set":
+    if merge_keys == "set":
         return [*items, *(item for item in patch if item not in items)]
-    found = {tuple(item.get(key) for key in how): item for item in items}
+    items_by_key = {tuple(item.get(key) for key in merge_keys): item for item in items}
     for change in patch:
-        named = tuple(change.get(key) for key in how)
-        if change.get(_HOW) == "delete":
-            found.pop(named, None)
+        item_key = tuple(change.get(key) for key in merge_keys)
+        if change.get(_DIRECTIVE) == "delete":
+            items_by_key.pop(item_key, None)
         else:
-            found[named] = strategically_merged(found.get(named), change, merging, at)
-    return list(found.values())
+            items_by_key[item_key] = strategically_merged(items_by_key.get(item_key), change, merging, at)
+    return list(items_by_key.values())

@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Final, TypeAlias
+from typing import Any, Final, NamedTuple, TypeAlias
 
 from fivespot.adapters.apiserver.errors import Object
 from fivespot.adapters.apiserver.kinds import ApiKind
@@ -65,14 +65,14 @@ def table(
         "rows": [
             {
                 "cells": [column.cell(item, now) for column in columns],
-                "object": _object(target, item, include),
+                "object": _row_object(target, item, include),
             }
             for item in items
         ],
     }
 
 
-def _object(target: ApiTarget, item: Object, include: str) -> Object | None:
+def _row_object(target: ApiTarget, item: Object, include: str) -> Object | None:
     """Return the `object` of a Table's row, as `includeObject` asks: none, all of it, or its metadata."""
     if include == "None":
         return None
@@ -92,30 +92,40 @@ def age(since: str | None, now: datetime) -> str:
     if seconds < 0:
         # Clocks of machines differ a little.
         return "0s" if seconds >= -1 else "<invalid>"
-    for end, unit, letter, smaller, small in _AGES:
-        if end is None or seconds < end:
-            rest = seconds % unit // smaller if smaller else 0
-            return f"{seconds // unit}{letter}{f'{rest}{small}' if rest else ''}"
-    raise AssertionError(seconds)
+    style = next(style for style in _AGE_STYLES if seconds < style.below_seconds)
+    count, rest_seconds = divmod(seconds, _UNIT_SECONDS[style.unit])
+    text = f"{count}{style.unit}"
+    if not style.smaller_unit:
+        return text
+    smaller_count = rest_seconds // _UNIT_SECONDS[style.smaller_unit]
+    return f"{text}{smaller_count}{style.smaller_unit}" if smaller_count else text
 
 
-_AGES: Final = (
-    (2 * _MINUTE, 1, "s", 0, ""),
-    (10 * _MINUTE, _MINUTE, "m", 1, "s"),
-    (3 * _HOUR, _MINUTE, "m", 0, ""),
-    (8 * _HOUR, _HOUR, "h", _MINUTE, "m"),
-    (2 * _DAY, _HOUR, "h", 0, ""),
-    (8 * _DAY, _DAY, "d", _HOUR, "h"),
-    (2 * _YEAR, _DAY, "d", 0, ""),
-    (8 * _YEAR, _YEAR, "y", _DAY, "d"),
-    (None, _YEAR, "y", 0, ""),
+class _AgeStyle(NamedTuple):
+    """The units in which kubectl shows the ages below a limit."""
+
+    below_seconds: float
+    unit: str
+    smaller_unit: str = ""
+
+
+_UNIT_SECONDS: Final = {"s": 1, "m": _MINUTE, "h": _HOUR, "d": _DAY, "y": _YEAR}
+_AGE_STYLES: Final = (
+    _AgeStyle(2 * _MINUTE, "s"),
+    _AgeStyle(10 * _MINUTE, "m", "s"),
+    _AgeStyle(3 * _HOUR, "m"),
+    _AgeStyle(8 * _HOUR, "h", "m"),
+    _AgeStyle(2 * _DAY, "h"),
+    _AgeStyle(8 * _DAY, "d", "h"),
+    _AgeStyle(2 * _YEAR, "d"),
+    _AgeStyle(8 * _YEAR, "y", "d"),
+    _AgeStyle(float("inf"), "y"),
 )
-"""For ages below the first number of seconds: the larger unit, and the smaller one if it is shown."""
 
 
-def found_at(item: Any, path: str) -> Any:
+def json_path_value(item: Any, path: str) -> Any:
     """Return the value at a JSON path like `.status.conditions[?(@.type=="Ready")].status`, or None."""
-    for name, index, key, wanted in _STEP.findall(path):
+    for name, index, filter_path, filter_value in _STEP.findall(path):
         if name:
             item = item.get(name.replace("\\", "")) if isinstance(item, Mapping) else None
         elif not isinstance(item, list):
@@ -123,24 +133,26 @@ def found_at(item: Any, path: str) -> Any:
         elif index:
             item = item[int(index)] if int(index) < len(item) else None
         else:
-            item = next((entry for entry in item if str(found_at(entry, key)) == wanted), None)
+            item = next(
+                (entry for entry in item if str(json_path_value(entry, filter_path)) == filter_value), None
+            )
     return item
 
 
 def _columns(kind: ApiKind, version: str) -> tuple[Column, ...]:
     """Return the columns of a kind: those of its definition, or a few for built-in kinds."""
     if kind.custom:
-        return (_NAME, *map(_custom, kind.columns.get(version) or [_CREATED]))
+        return (_NAME, *map(_custom_column, kind.columns.get(version) or [_CREATED]))
     return _BUILT_IN.get(kind.label, (_NAME, _AGE))
 
 
-def _custom(column: Mapping[str, Any]) -> Column:
+def _custom_column(column: Mapping[str, Any]) -> Column:
     """Return the column for one entry of a CRD's `additionalPrinterColumns`."""
     path = column["jsonPath"]
     kind = column["type"]
 
     def cell(item: Object, now: datetime) -> Any:
-        value = found_at(item, path)
+        value = json_path_value(item, path)
         if value is None or kind not in ("string", "date"):
             return value
         if kind == "date":
@@ -150,39 +162,46 @@ def _custom(column: Mapping[str, Any]) -> Column:
     return Column(column["name"], cell, kind, column.get("priority", 0))
 
 
-def _at(path: str, otherwise: Any = "") -> Cell:
+def _value_cell(path: str, otherwise: Any = "") -> Cell:
     """Return a function that fills a table cell with the value at a JSON path, or with `otherwise`."""
 
     def cell(item: Object, _now: datetime) -> Any:
-        value = found_at(item, path)
+        value = json_path_value(item, path)
         return otherwise if value is None else value
 
     return cell
 
 
-def _age(*paths: str) -> Cell:
+def _age_cell(*paths: str) -> Cell:
     """Return a function that fills a table cell with the age of the first timestamp at these JSON paths."""
-    return lambda item, now: age(next(filter(None, (found_at(item, path) for path in paths)), None), now)
+
+    def cell(item: Object, now: datetime) -> str:
+        for path in paths:
+            if timestamp := json_path_value(item, path):
+                return age(timestamp, now)
+        return age(None, now)
+
+    return cell
 
 
 def _node_status(item: Object, _now: datetime) -> str:
     """Return the column STATUS of `kubectl get nodes`."""
-    ready = found_at(item, '.status.conditions[?(@.type=="Ready")].status')
+    ready = json_path_value(item, '.status.conditions[?(@.type=="Ready")].status')
     words = {"True": "Ready", None: "Unknown"}.get(ready, "NotReady")
-    return f"{words},SchedulingDisabled" if found_at(item, ".spec.unschedulable") else words
+    return f"{words},SchedulingDisabled" if json_path_value(item, ".spec.unschedulable") else words
 
 
 def _pod_ready(item: Object, _now: datetime) -> str:
     """Return the column READY of `kubectl get pods`. All containers count as ready if the pod is."""
     total = len(item["spec"].get("containers") or [])
-    ready = found_at(item, '.status.conditions[?(@.type=="Ready")].status') == "True"
+    ready = json_path_value(item, '.status.conditions[?(@.type=="Ready")].status') == "True"
     return f"{total if ready else 0}/{total}"
 
 
 def _pod_status(item: Object, _now: datetime) -> str:
     """Return the column STATUS of `kubectl get pods`."""
-    going = item["metadata"].get("deletionTimestamp")
-    return "Terminating" if going else str(found_at(item, ".status.phase") or "Unknown")
+    is_terminating = item["metadata"].get("deletionTimestamp")
+    return "Terminating" if is_terminating else str(json_path_value(item, ".status.phase") or "Unknown")
 
 
 def _event_object(item: Object, _now: datetime) -> str:
@@ -196,28 +215,28 @@ def _event_message(item: Object, _now: datetime) -> str:
     return str(item.get("note") or item.get("message") or "").strip()
 
 
-_NAME: Final = Column("Name", _at(".metadata.name"))
+_NAME: Final = Column("Name", _value_cell(".metadata.name"))
 _CREATED: Final = {"name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"}
-_AGE: Final = Column("Age", _age(".metadata.creationTimestamp"))
+_AGE: Final = Column("Age", _age_cell(".metadata.creationTimestamp"))
 _EVENT: Final = (
     Column(
         "Last Seen",
-        _age(".series.lastObservedTime", ".lastTimestamp", ".eventTime", ".metadata.creationTimestamp"),
+        _age_cell(".series.lastObservedTime", ".lastTimestamp", ".eventTime", ".metadata.creationTimestamp"),
     ),
-    Column("Type", _at(".type")),
-    Column("Reason", _at(".reason")),
+    Column("Type", _value_cell(".type")),
+    Column("Reason", _value_cell(".reason")),
     Column("Object", _event_object),
     Column("Message", _event_message),
-    Column("Name", _at(".metadata.name"), priority=1),
+    Column("Name", _value_cell(".metadata.name"), priority=1),
 )
 _BUILT_IN: Final[Mapping[str, tuple[Column, ...]]] = {
-    "namespaces": (_NAME, Column("Status", _at(".status.phase")), _AGE),
+    "namespaces": (_NAME, Column("Status", _value_cell(".status.phase")), _AGE),
     "nodes": (
         _NAME,
         Column("Status", _node_status),
         Column("Roles", lambda _item, _now: "<none>"),
         _AGE,
-        Column("Version", _at(".status.nodeInfo.kubeletVersion")),
+        Column("Version", _value_cell(".status.nodeInfo.kubeletVersion")),
     ),
     "pods": (
         _NAME,
@@ -225,18 +244,18 @@ _BUILT_IN: Final[Mapping[str, tuple[Column, ...]]] = {
         Column("Status", _pod_status),
         Column("Restarts", lambda _item, _now: "0"),
         _AGE,
-        Column("Node", _at(".spec.nodeName", "<none>"), priority=1),
+        Column("Node", _value_cell(".spec.nodeName", "<none>"), priority=1),
     ),
     "secrets": (
         _NAME,
-        Column("Type", _at(".type")),
+        Column("Type", _value_cell(".type")),
         Column("Data", lambda item, _now: len(item.get("data") or {}), "integer"),
         _AGE,
     ),
     "configmaps": (_NAME, Column("Data", lambda item, _now: len(item.get("data") or {}), "integer"), _AGE),
     "customresourcedefinitions.apiextensions.k8s.io": (
         _NAME,
-        Column("Created At", _at(".metadata.creationTimestamp")),
+        Column("Created At", _value_cell(".metadata.creationTimestamp")),
     ),
     "events.events.k8s.io": _EVENT,
 }

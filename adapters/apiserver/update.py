@@ -2,8 +2,8 @@
 
 from fivespot.adapters.apiserver import definitions, schemas, validation
 from fivespot.adapters.apiserver.deleting import settle
-from fivespot.adapters.apiserver.errors import Object, Refused, conflict, invalid
-from fivespot.adapters.apiserver.kinds import CRD, NAMESPACE, POD
+from fivespot.adapters.apiserver.errors import Cause, Object, Refused, conflict, invalid
+from fivespot.adapters.apiserver.kinds import CRD, NAMESPACE, POD, ApiKind
 from fivespot.adapters.apiserver.managers import RECORDED, with_manager
 from fivespot.adapters.apiserver.world import ApiTarget, ApiWorld
 
@@ -22,25 +22,14 @@ def change(world: ApiWorld, target: ApiTarget, old: Object, item: Object) -> Obj
     terminating object has no finalizer and no grace period left, it is removed. A changed CRD is served anew.
     """
     kind = target.kind
-    was = old["metadata"]
-    given = item["metadata"]
-    version = given.get("resourceVersion") or ""
-    if not version and not kind.unconditional:
-        cause = validation.wrong("metadata.resourceVersion", 0, "must be specified for an update")
-        raise invalid(kind.group, kind.plural, target.name, cause)
-    if not version.isdecimal() and version:
-        raise Refused(500, "", f'strconv.ParseUint: parsing "{version}": invalid syntax')
-    if version and version != was["resourceVersion"]:
-        raise conflict(kind.group, kind.plural, target.name, _MODIFIED)
-    new = _prepared(target, old, item)
+    _check_resource_version(target, old, item)
+    new = _object_to_store(target, old, item)
     _check_change(world, target, old, new, item["metadata"])
-    if _same(old, new):
+    if _is_unchanged(old, new):
         return old
     if target.manager and not target.subresource and kind.plural in RECORDED:
         new = with_manager(old, new, target.manager, world.now())
-    metadata = new["metadata"]
-    ended = metadata.get("deletionTimestamp") and not metadata.get("finalizers")
-    if ended and not metadata.get("deletionGracePeriodSeconds") and kind not in (NAMESPACE, CRD):
+    if _is_deletion_complete(new["metadata"]) and kind not in (NAMESPACE, CRD):
         world.store.remove(kind.label, target.key)
         stored = new
     else:
@@ -51,65 +40,79 @@ def change(world: ApiWorld, target: ApiTarget, old: Object, item: Object) -> Obj
     return stored
 
 
-def _prepared(target: ApiTarget, old: Object, item: Object) -> Object:
+def _check_resource_version(target: ApiTarget, old: Object, item: Object) -> None:
+    """Refuse a resourceVersion that is malformed, stale, or missing although the kind needs one."""
+    kind = target.kind
+    version = item["metadata"].get("resourceVersion")
+    if not version:
+        if kind.unconditional:
+            return
+        cause = validation.wrong("metadata.resourceVersion", 0, "must be specified for an update")
+        raise invalid(kind.group, kind.plural, target.name, cause)
+    if not version.isdecimal():
+        raise Refused(500, "", f'strconv.ParseUint: parsing "{version}": invalid syntax')
+    if version != old["metadata"]["resourceVersion"]:
+        raise conflict(kind.group, kind.plural, target.name, _MODIFIED)
+
+
+def _is_deletion_complete(metadata: Object) -> bool:
+    if not metadata.get("deletionTimestamp"):
+        return False
+    return not metadata.get("finalizers") and not metadata.get("deletionGracePeriodSeconds")
+
+
+def _object_to_store(target: ApiTarget, old: Object, item: Object) -> Object:
     """Return the object to store when a client replaces `old` by `item`, with its next generation.
 
-    Fields that the request may not write keep their old values: the server's own metadata, status in a write
-    of the main resource, and spec in a write of the subresource `status`.
+    The server's own metadata and the read-only top-level fields keep their old values.
     """
     kind = target.kind
-    was = old["metadata"]
+    old_metadata = old["metadata"]
     if target.subresource == "status" and kind.custom:
         new = {key: value for key, value in old.items() if key != "status"}
-        new |= {"status": item["status"]} if "status" in item else {}
-        new["metadata"] = was
+        if "status" in item:
+            new["status"] = item["status"]
         return new
-    kept = (
-        ("spec",) if target.subresource == "status" else ("status",) if target.version in kind.status else ()
-    )
-    new = {key: value for key, value in item.items() if key not in kept}
-    new |= {key: old[key] for key in kept if key in old}
+    read_only = _read_only_fields(target)
+    new = {key: value for key, value in item.items() if key not in read_only}
+    new |= {key: old[key] for key in read_only if key in old}
     # Objects are stored in one version, whichever version the client used.
     new["apiVersion"] = old["apiVersion"]
     metadata = {key: value for key, value in item["metadata"].items() if key not in SYSTEM}
-    metadata |= {key: was[key] for key in ("name", *SYSTEM) if key in was}
-    counted = ("spec",) if not kind.custom else tuple({*old, *new} - {"metadata", "apiVersion", "kind"})
-    if kind.generation and any(old.get(key) != new.get(key) for key in counted):
-        metadata["generation"] = was["generation"] + 1
+    metadata |= {key: old_metadata[key] for key in ("name", *SYSTEM) if key in old_metadata}
+    if kind.generation and _is_new_generation(kind, old, new):
+        metadata["generation"] = old_metadata["generation"] + 1
     return {**new, "metadata": metadata}
 
 
-def _check_change(world: ApiWorld, target: ApiTarget, old: Object, new: Object, given: Object) -> None:
+def _read_only_fields(target: ApiTarget) -> tuple[str, ...]:
+    if target.subresource == "status":
+        return ("spec",)
+    if target.version in target.kind.status:
+        return ("status",)
+    return ()
+
+
+def _is_new_generation(kind: ApiKind, old: Object, new: Object) -> bool:
+    counted_fields = {*old, *new} - {"metadata", "apiVersion", "kind"} if kind.custom else {"spec"}
+    return any(old.get(field) != new.get(field) for field in counted_fields)
+
+
+def _check_change(
+    world: ApiWorld, target: ApiTarget, old: Object, new: Object, sent_metadata: Object
+) -> None:
     """Raise Refused if an update changes an immutable field, or makes the object invalid.
 
-    `new` is the object to store. `given` is the metadata as the client has sent it, because `new` already has
-    the old values of the immutable fields.
+    It needs the metadata as the client has sent it, because `new` already has the old values of the immutable
+    fields.
     """
-    was = old["metadata"]
-    metadata = new["metadata"]
-    fixed = ("uid", *(() if was.get("deletionTimestamp") else ("deletionTimestamp",)))
+    causes: list[Cause] = []
     # A status write to a custom kind ignores the rest of the body, so other metadata is no error.
-    causes = [
-        validation.wrong(f"metadata.{field}", given[field], "field is immutable")
-        for field in fixed
-        if given.get(field)
-        and given[field] != was.get(field)
-        and not (target.subresource and target.kind.custom)
-    ]
-    added = [f for f in metadata.get("finalizers") or [] if f not in (was.get("finalizers") or [])]
-    if added and was.get("deletionTimestamp"):
-        shown = ", ".join(f'"{finalizer}"' for finalizer in added)
-        rule = (
-            "no new finalizers can be added if the object is being deleted, "
-            f"found new finalizers []string{{{shown}}}"
-        )
-        causes.append(validation.banned("metadata.finalizers", rule))
-    if target.kind is POD and old.get("spec") != new.get("spec"):
-        before, after = ({**spec, "tolerations": None} for spec in (old["spec"], new.get("spec") or {}))
-        if before != after:
-            causes.append(
-                validation.banned("spec", "pod updates may not change fields other than tolerations")
-            )
+    if not (target.subresource and target.kind.custom):
+        causes += _immutable_metadata_causes(old["metadata"], sent_metadata)
+    causes += _late_finalizer_causes(old["metadata"], new["metadata"])
+    if target.kind is POD:
+        causes += _pod_spec_causes(old, new)
     if causes:
         raise invalid(target.kind.group, target.kind.kind, target.name, *causes)
     if target.kind.plural == "events":
@@ -118,7 +121,41 @@ def _check_change(world: ApiWorld, target: ApiTarget, old: Object, new: Object, 
     schemas.check(target.kind, target.version, new, world.validate, old)
 
 
-def _same(old: Object, new: Object) -> bool:
+def _immutable_metadata_causes(old_metadata: Object, sent_metadata: Object) -> list[Cause]:
+    is_terminating = old_metadata.get("deletionTimestamp")
+    immutable = ("uid",) if is_terminating else ("uid", "deletionTimestamp")
+    causes = []
+    for field in immutable:
+        sent = sent_metadata.get(field)
+        if sent and sent != old_metadata.get(field):
+            causes.append(validation.wrong(f"metadata.{field}", sent, "field is immutable"))
+    return causes
+
+
+def _late_finalizer_causes(old_metadata: Object, new_metadata: Object) -> list[Cause]:
+    old_finalizers = old_metadata.get("finalizers") or []
+    added = [name for name in new_metadata.get("finalizers") or [] if name not in old_finalizers]
+    if not added or not old_metadata.get("deletionTimestamp"):
+        return []
+    quoted = ", ".join(f'"{finalizer}"' for finalizer in added)
+    rule = (
+        "no new finalizers can be added if the object is being deleted, "
+        f"found new finalizers []string{{{quoted}}}"
+    )
+    return [validation.banned("metadata.finalizers", rule)]
+
+
+def _pod_spec_causes(old: Object, new: Object) -> list[Cause]:
+    if old.get("spec") == new.get("spec"):
+        return []
+    old_spec = {**old["spec"], "tolerations": None}
+    new_spec = {**(new.get("spec") or {}), "tolerations": None}
+    if old_spec == new_spec:
+        return []
+    return [validation.banned("spec", "pod updates may not change fields other than tolerations")]
+
+
+def _is_unchanged(old: Object, new: Object) -> bool:
     """Whether the states differ at most in resourceVersion."""
     metadata = {**new["metadata"], "resourceVersion": old["metadata"]["resourceVersion"]}
     return old == {**new, "metadata": metadata}

@@ -31,7 +31,7 @@ EMPTY_NODE_INFO = dict.fromkeys(
     ),
     "",
 )
-_NO_NODE = {"daemonEndpoints": {"kubeletEndpoint": {"Port": 0}}, "nodeInfo": EMPTY_NODE_INFO}
+_EMPTY_NODE_STATUS = {"daemonEndpoints": {"kubeletEndpoint": {"Port": 0}}, "nodeInfo": EMPTY_NODE_INFO}
 
 _SUBDOMAIN_RULE = (
     "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must "
@@ -70,20 +70,28 @@ def banned(field: str, rule: str) -> Cause:
     return "FieldValueForbidden", field, f"Forbidden: {rule}"
 
 
-def decodes(kind: ApiKind, item: Object) -> None:
+def check_decodable(kind: ApiKind, item: Object) -> None:
     """Refuse an object that the real server could not decode into its Go type."""
     if not kind.custom and (unknown := set(item) - {"apiVersion", "kind", "metadata"} - kind.fields):
         raise NotUnderstood(f"{unknown} at the top of a {kind.kind}")
-    for part in ("metadata", *(() if kind.custom else kind.fields & {"spec", "status", "stringData"})):
+    typed_mappings = () if kind.custom else kind.fields & {"spec", "status", "stringData"}
+    for part in ("metadata", *typed_mappings):
         if not isinstance(item.get(part) or {}, dict):
             raise _undecodable(kind, f"json: cannot unmarshal into Go struct field {kind.kind}.{part}")
     metadata = item.get("metadata") or {}
     for part in ("labels", "annotations"):
-        _only_text(kind, f"ObjectMeta.metadata.{part}", metadata.get(part))
+        _require_string_values(kind, f"ObjectMeta.metadata.{part}", metadata.get(part))
     if kind.label in ("configmaps", "secrets"):
         if isinstance(item.get("data"), list):
             raise _undecodable(kind, f"json: cannot unmarshal array into Go struct field {kind.kind}.data")
-        _only_text(kind, f"{kind.kind}.data", item.get("data"))
+        _require_string_values(kind, f"{kind.kind}.data", item.get("data"))
+    _require_micro_times(kind, item)
+    if kind.label == "secrets":
+        _require_base64_data(item)
+
+
+def _require_micro_times(kind: ApiKind, item: Object) -> None:
+    """Refuse a Lease or an Event with a time that is not written with microseconds."""
     spec = item.get("spec") or {}
     series = item.get("series") or {}
     instants = {
@@ -93,15 +101,17 @@ def decodes(kind: ApiKind, item: Object) -> None:
     for text in instants.get(kind.plural, ()):
         if text is not None and not _INSTANT.fullmatch(str(text)):
             raise _undecodable(kind, f'parsing time "{text}" as "2006-01-02T15:04:05.000000Z07:00"')
-    if kind.label == "secrets":
-        try:
-            for value in (item.get("data") or {}).values():
-                base64.b64decode(value, validate=True)
-        except ValueError as error:
-            raise bad_request(f"Secret in version cannot be handled: illegal base64 data: {error}") from error
 
 
-def _only_text(kind: ApiKind, field: str, values: Any) -> None:
+def _require_base64_data(secret: Object) -> None:
+    try:
+        for value in (secret.get("data") or {}).values():
+            base64.b64decode(value, validate=True)
+    except ValueError as error:
+        raise bad_request(f"Secret in version cannot be handled: illegal base64 data: {error}") from error
+
+
+def _require_string_values(kind: ApiKind, field: str, values: Any) -> None:
     """Refuse a mapping, such as the labels, if one of its values is not a string."""
     for value in (values or {}).values():
         if value is not None and not isinstance(value, str):
@@ -116,7 +126,7 @@ def _undecodable(kind: ApiKind, why: str) -> Refused:
     return bad_request(f'{kind.kind} in version "v1" cannot be handled as a {kind.kind}: {why}')
 
 
-def completed(kind: ApiKind, item: Object) -> Object:
+def with_defaults(kind: ApiKind, item: Object) -> Object:
     """Return an object that is being created, with the defaults and the first status of its built-in kind."""
     metadata = item["metadata"]
     spec = item.get("spec") or {}
@@ -133,7 +143,7 @@ def completed(kind: ApiKind, item: Object) -> Object:
         # Admission adds this taint, so that pods wait until a controller knows the Node's condition.
         taint = {"key": "node.kubernetes.io/not-ready", "effect": "NoSchedule"}
         spec = {**spec, "taints": [*(spec.get("taints") or []), taint]}
-        return {**item, "spec": spec, "status": {**_NO_NODE, **(item.get("status") or {})}}
+        return {**item, "spec": spec, "status": {**_EMPTY_NODE_STATUS, **(item.get("status") or {})}}
     if kind is POD:
         added = {"restartPolicy": "Always", "terminationGracePeriodSeconds": 30, "dnsPolicy": "ClusterFirst"}
         return {**item, "spec": {**added, **spec}, "status": {"phase": "Pending", "qosClass": "BestEffort"}}
@@ -160,15 +170,20 @@ def check(kind: ApiKind, item: Object) -> None:
     causes: list[Cause] = []
     if item["kind"] != kind.kind:
         causes.append(wrong("kind", item["kind"], f"must be {kind.kind}"))
-    if not (name := metadata.get("name")):
+    name = metadata.get("name")
+    if not name:
         causes.append(missing("metadata.name", "name or generateName is required"))
     elif kind is NAMESPACE and not _LABEL.fullmatch(name):
         causes.append(wrong("metadata.name", name, _LABEL_RULE))
     elif not _SUBDOMAIN.fullmatch(name) or len(name) > _LONGEST_NAME:
         causes.append(wrong("metadata.name", name, _SUBDOMAIN_RULE))
     labels = metadata.get("labels") or {}
-    causes += [wrong("metadata.labels", v, _VALUE_RULE) for v in labels.values() if not _VALUE.fullmatch(v)]
-    causes += _particular(kind, item)
+    causes += [
+        wrong("metadata.labels", value, _VALUE_RULE)
+        for value in labels.values()
+        if not _VALUE.fullmatch(value)
+    ]
+    causes += _kind_specific_causes(kind, item)
     if causes:
         # The real server validates Events as objects of the core group.
         raise invalid("" if kind.plural == "events" else kind.group, item["kind"], name or "", *causes)
@@ -186,7 +201,7 @@ def check_event_change(kind: ApiKind, old: Object, new: Object) -> None:
         raise invalid("", kind.kind, new["metadata"]["name"], *causes)
 
 
-def _particular(kind: ApiKind, item: Object) -> list[Cause]:
+def _kind_specific_causes(kind: ApiKind, item: Object) -> list[Cause]:
     """Return the violations of the rules that apply only to this built-in kind."""
     spec = item.get("spec") or {}
     if kind.label in ("configmaps", "secrets"):
@@ -202,13 +217,13 @@ def _particular(kind: ApiKind, item: Object) -> list[Cause]:
         if name != f"{spec['names']['plural']}.{spec['group']}":
             return [wrong("metadata.name", name, 'must be spec.names.plural+"."+spec.group')]
     if kind.plural == "leases":
-        return _lease(spec)
+        return _lease_causes(spec)
     if kind.plural == "events":
-        return _event(item)
+        return _event_causes(item)
     return []
 
 
-def _lease(spec: Object) -> list[Cause]:
+def _lease_causes(spec: Object) -> list[Cause]:
     """Return the causes for which the real server would refuse a Lease with this spec."""
     causes = []
     if (seconds := spec.get("leaseDurationSeconds", 1)) <= 0:
@@ -218,14 +233,16 @@ def _lease(spec: Object) -> list[Cause]:
     return causes
 
 
-def _event(item: Object) -> list[Cause]:
+def _event_causes(item: Object) -> list[Cause]:
     """Return the causes for which the real server would refuse this Event of events.k8s.io."""
-    needed = ("eventTime", "reportingController", "reportingInstance", "action", "reason")
-    causes = [missing(field) for field in needed if not item.get(field)]
-    if not _QUALIFIED.fullmatch(controller := item.get("reportingController") or ""):
+    required = ("eventTime", "reportingController", "reportingInstance", "action", "reason")
+    causes = [missing(field) for field in required if not item.get(field)]
+    controller = item.get("reportingController") or ""
+    if not _QUALIFIED.fullmatch(controller):
         causes.append(wrong("reportingController", controller, "name part must consist of"))
-    if (kind := item.get("type") or "") not in ("Normal", "Warning"):
-        causes.append(wrong("type", "", f"has invalid value: {kind}"))
+    event_type = item.get("type") or ""
+    if event_type not in ("Normal", "Warning"):
+        causes.append(wrong("type", "", f"has invalid value: {event_type}"))
     if len(item.get("note") or "") > _LONGEST_NOTE:
         causes.append(wrong("message", "", "can have at most 1024 characters"))
     if not (item.get("regarding") or {}).get("namespace") and item["metadata"].get("namespace") != "default":

@@ -33,29 +33,30 @@ class Stream:
     def __init__(self, world: ApiWorld, target: ApiTarget, info: RequestInfo, content: Content) -> None:
         """Read the options of a watch request: selectors, resourceVersion, bookmarks and timeout.
 
-        Raise Refused if one is invalid. `_since` is 0 if the watch begins with all current objects. `_headed`
-        says that a watch of Tables has sent its column definitions.
+        Raise Refused if one is invalid. `_since` is 0 if the watch begins with all current objects.
         """
         query = content.query
-        self._table = wants_table(content.accept)
-        self._headed = False
+        self._wants_table = wants_table(content.accept)
+        self._has_sent_columns = False
         self._include = query.get("includeObject", "")
         self.info = info
         self.target = target
         self._world = world
-        self._wanted = selector(target.kind, query.get("labelSelector", ""), query.get("fieldSelector", ""))
+        self._is_selected = selector(
+            target.kind, query.get("labelSelector", ""), query.get("fieldSelector", "")
+        )
         self._bookmarks = query.get("allowWatchBookmarks") in ("true", "1")
         self._queue: asyncio.Queue[Any] = asyncio.Queue()
         version = query.get("resourceVersion") or "0"
         if not version.isdecimal():
-            said = (
+            message = (
                 f'resourceVersion: Invalid value: "{version}": '
                 f'strconv.ParseUint: parsing "{version}": invalid syntax'
             )
-            raise Refused(500, "", said)
+            raise Refused(500, "", message)
         self._since = 0 if query.get("sendInitialEvents") == "true" else int(version)
         try:
-            self._seconds = float(query.get("timeoutSeconds") or "inf")
+            self._timeout_seconds = float(query.get("timeoutSeconds") or "inf")
         except ValueError as error:
             raise bad_request(f"timeoutSeconds: {error}") from error
 
@@ -66,33 +67,33 @@ class Stream:
     async def run(self, request: web.BaseRequest) -> web.StreamResponse:
         """Stream the watch events as the response to the request. Return when the stream has ended."""
         # The real server compresses a stream that begins with a whole list.
-        self._packed = (
+        self._is_gzipped = (
             self._bookmarks and not self._since and "gzip" in request.headers.get("Accept-Encoding", "")
         )
-        self._packer = zlib.compressobj(wbits=_GZIP)
-        packed = {"Content-Encoding": "gzip"} if self._packed else {}
-        response = web.StreamResponse(headers={"Content-Type": "application/json", **packed})
+        self._compressor = zlib.compressobj(wbits=_GZIP)
+        encoding_header = {"Content-Encoding": "gzip"} if self._is_gzipped else {}
+        response = web.StreamResponse(headers={"Content-Type": "application/json", **encoding_header})
         response.enable_chunked_encoding()
         self._request = request
         self._response = response
         loop = asyncio.get_running_loop()
         # Listen before the first await, so that no change is missed.
-        quiet = self._world.store.listen(self._heard)
+        stop_listening = self._world.store.listen(self._queue_change)
         try:
-            first = self._first_frames()
-            self._began = max(self._world.store.revision, self._since)
-            end = loop.time() + self._seconds
+            first_frames = self._first_frames()
+            self._revision_at_start = max(self._world.store.revision, self._since)
+            deadline = loop.time() + self._timeout_seconds
             await response.prepare(request)
             await self._begin()
-            for frame in first:
+            for frame in first_frames:
                 await self._send(frame)
-            await self._follow(end)
+            await self._follow(deadline)
         except Over:
             pass
         finally:
-            quiet()
-        if self._packed and request.transport is not None and not request.transport.is_closing():
-            await response.write(self._packer.flush())
+            stop_listening()
+        if self._is_gzipped and request.transport is not None and not request.transport.is_closing():
+            await response.write(self._compressor.flush())
         return response
 
     async def _begin(self) -> None:
@@ -108,42 +109,47 @@ class Stream:
             except Refused as refused:
                 self.end()
                 return [frame_of("ERROR", refused.status)]
-            return [frame for frame in map(self._event, changes) if frame]
-        items = [item for key, item in store.items(label) if self._here(key[0]) and self._wanted(item)]
-        frames = [self._framed("ADDED", item) for item in items]
-        return [*frames, self._bookmark(**{_INITIAL_END: "true"})] if self._bookmarks else frames
+            return [frame for frame in map(self._frame_for_change, changes) if frame]
+        frames = []
+        for (namespace, _), item in store.items(label):
+            if self._covers_namespace(namespace) and self._is_selected(item):
+                frames.append(self._object_frame("ADDED", item))
+        if self._bookmarks:
+            frames.append(self._bookmark(**{_INITIAL_END: "true"}))
+        return frames
 
-    async def _follow(self, end: float) -> None:
-        """Send each new change, and bookmarks if wanted, until the event loop's time is `end`."""
+    async def _follow(self, deadline: float) -> None:
+        """Send each new change, and bookmarks if wanted, until the event loop's time is `deadline`."""
         loop = asyncio.get_running_loop()
-        bookmark = self._next_bookmark(end)
+        bookmark_at = self._next_bookmark_time(deadline)
         while True:
-            wait = min(end, bookmark if self._bookmarks else end) - loop.time()
+            wake_at = min(deadline, bookmark_at) if self._bookmarks else deadline
+            wait_seconds = wake_at - loop.time()
             try:
                 # In Python 3.11, `wait_for` loses a cancellation that comes together with an item.
-                async with asyncio.timeout(None if wait == float("inf") else wait):
+                async with asyncio.timeout(None if wait_seconds == float("inf") else wait_seconds):
                     await asyncio.sleep(0)  # a full queue must not keep the time-out from firing
-                    news = await self._queue.get()
+                    queued = await self._queue.get()
             except TimeoutError:
-                if loop.time() >= end:
+                if loop.time() >= deadline:
                     return
-                if loop.time() >= bookmark:
+                if loop.time() >= bookmark_at:
                     # Without a change since the stream began, a bookmark would tell the client nothing new.
-                    if self._world.store.revision > self._began:
+                    if self._world.store.revision > self._revision_at_start:
                         await self._send(self._bookmark())
-                    bookmark = self._next_bookmark(end)
+                    bookmark_at = self._next_bookmark_time(deadline)
                 continue
-            await self._take(news)
+            await self._take(queued)
 
     async def _take(self, news: Any) -> None:
         """Send one item of the watch's queue: a change of the store, or an encoded event. None ends it."""
         if news is None:
             raise Over
-        frame = self._event(news) if isinstance(news, Revision) else news
+        frame = self._frame_for_change(news) if isinstance(news, Revision) else news
         if frame:
             await self._send(frame)
 
-    def _next_bookmark(self, end: float) -> float:
+    def _next_bookmark_time(self, end: float) -> float:
         """Return the event loop's time for the next bookmark of a watch that times out at `end`.
 
         That is after the usual interval, or shortly before `end`, when the real server sends its last
@@ -153,46 +159,46 @@ class Stream:
         last = end - _BEFORE_END
         return last if now < last < now + _BOOKMARK_SECONDS else now + _BOOKMARK_SECONDS
 
-    def _heard(self, change: Revision) -> None:
+    def _queue_change(self, change: Revision) -> None:
         """Queue a change of the store if it is of the watched kind, and after the requested version."""
         # Like the real server, accept a version in the future, and stay silent until it is reached.
         if change.resource == self.target.kind.label and change.revision > self._since:
             self._queue.put_nowait(change)
 
-    def _here(self, namespace: str) -> bool:
+    def _covers_namespace(self, namespace: str) -> bool:
         """Whether this watch covers the namespace."""
         return not self.target.namespace or namespace == self.target.namespace
 
-    def _event(self, change: Revision) -> bytes | None:
+    def _frame_for_change(self, change: Revision) -> bytes | None:
         """Return the encoded watch event for a change, or None if the change does not concern this watch.
 
         The stream reports an object that no longer matches the selector as deleted: its last matching state,
         with the version of the change.
         """
-        if not self._here(change.key[0]):
+        if not self._covers_namespace(change.key[0]):
             return None
-        old = change.old if change.old is not None and self._wanted(change.old) else None
-        new = change.new if change.new is not None and self._wanted(change.new) else None
+        old = change.old if change.old is not None and self._is_selected(change.old) else None
+        new = change.new if change.new is not None and self._is_selected(change.new) else None
         if new is not None:
-            return self._framed("ADDED" if old is None else "MODIFIED", new)
+            return self._object_frame("ADDED" if old is None else "MODIFIED", new)
         if old is None:
             return None
         last = {**old, "metadata": {**old["metadata"], "resourceVersion": str(change.revision)}}
-        return self._framed("DELETED", last)
+        return self._object_frame("DELETED", last)
 
-    def _framed(self, kind: str, item: Object) -> bytes:
+    def _object_frame(self, kind: str, item: Object) -> bytes:
         """Encode a watch event of the type `kind`, such as ADDED.
 
         If the client has asked for Tables, the object becomes a Table, and only the first one has the column
         definitions.
         """
         item = shown(self.target, item)
-        if self._table:
+        if self._wants_table:
             metadata = {"resourceVersion": item["metadata"]["resourceVersion"]}
             item = table(self.target, [item], metadata, self._world.time(), self._include)
-            if self._headed:
+            if self._has_sent_columns:
                 item["columnDefinitions"] = None
-            self._headed = True
+            self._has_sent_columns = True
         return frame_of(kind, item)
 
     def _bookmark(self, **annotations: str) -> bytes:
@@ -209,7 +215,9 @@ class Stream:
 
         All events form one gzip stream. With a stream for each event, Go clients would wait for the next one.
         """
-        return self._packer.compress(data) + self._packer.flush(zlib.Z_SYNC_FLUSH) if self._packed else data
+        if not self._is_gzipped:
+            return data
+        return self._compressor.compress(data) + self._compressor.flush(zlib.Z_SYNC_FLUSH)
 
 
 def frame_of(kind: str, item: Object) -> bytes:

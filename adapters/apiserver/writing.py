@@ -26,7 +26,7 @@ _ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
 
 def create(world: ApiWorld, target: ApiTarget, body: Object, *, dry_run: bool = False) -> Object:
     """POST: create an object, and return it as stored."""
-    item = typed(target, body)
+    item = _decoded_for_path(target, body)
     metadata = item["metadata"]
     name = metadata.get("name") or ""
     if not name and (prefix := metadata.get("generateName")):
@@ -40,63 +40,78 @@ def create(world: ApiWorld, target: ApiTarget, body: Object, *, dry_run: bool = 
 
 def put(world: ApiWorld, target: ApiTarget, body: Object) -> tuple[Object, bool]:
     """PUT: return the object, and whether it is new."""
-    item = typed(target, body)
+    item = _decoded_for_path(target, body)
     metadata = item["metadata"]
     if not metadata.get("name"):
         raise bad_request("name must be provided")
     if metadata["name"] != target.name:
-        raise _other_name(target, metadata["name"])
+        raise _name_mismatch(target, metadata["name"])
     old = world.store.get(target.kind.label, target.key)
     if old is None and (target.subresource or not target.kind.created_on_update):
         raise not_found(target.kind.group, target.kind.plural, target.name)
-    uid = "" if old is None else old["metadata"]["uid"]
-    if (wanted := metadata.get("uid")) and wanted != uid:
-        raise precondition_failed(target.kind.group, target.kind.plural, _storage_key(target), wanted, uid)
+    stored_uid = "" if old is None else old["metadata"]["uid"]
+    wanted_uid = metadata.get("uid")
+    if wanted_uid and wanted_uid != stored_uid:
+        raise precondition_failed(
+            target.kind.group, target.kind.plural, _storage_key(target), wanted_uid, stored_uid
+        )
     if old is None:
         return _create(world, target, item), True
     return change(world, target, old, item), False
 
 
-def patch(world: ApiWorld, target: ApiTarget, make: Callable[[Object], Object]) -> Object:
-    """PATCH: `make` turns the current object, in the target's version, into the new one."""
+def patch(world: ApiWorld, target: ApiTarget, apply_patch: Callable[[Object], Object]) -> Object:
+    """PATCH: `apply_patch` turns the current object, in the target's version, into the new one."""
     old = world.current(target)
-    made = make({**old, "apiVersion": target.api_version, "kind": target.kind.kind})
+    patched = apply_patch({**old, "apiVersion": target.api_version, "kind": target.kind.kind})
     try:
-        item = typed(target, made)
+        item = _decoded_for_path(target, patched)
     except Refused as refused:
         if target.kind.custom or "namespace" in refused.status["message"]:
             raise
         raise patch_makes_no_object(refused.status["message"]) from refused
     if item["metadata"].get("name") != target.name:
-        raise _other_name(target, item["metadata"].get("name") or "")
+        raise _name_mismatch(target, item["metadata"].get("name") or "")
     return change(world, target, old, item)
 
 
-def typed(target: ApiTarget, body: Object) -> Object:
+def _decoded_for_path(target: ApiTarget, body: Object) -> Object:
     """Return the body with its path's apiVersion, kind and namespace. Raise Refused if it names others.
 
     This is the first step of each write. It also refuses what the real server could not decode, encodes a
     Secret's `stringData`, and applies a custom kind's defaults and pruning.
     """
     kind = target.kind
-    if kind.custom and (lacking := [name for name in ("kind", "apiVersion") if not body.get(name)]):
-        raise unrecognized(kind.kind, f"Object '{lacking[0].capitalize()}' is missing")
+    item = _with_type_meta(target, body)
+    validation.check_decodable(kind, item)
+    if kind.label == "secrets":
+        item = validation.stored_secret(item)
+    return schemas.shaped(kind, target.version, _with_namespace(target, item))
+
+
+def _with_type_meta(target: ApiTarget, body: Object) -> Object:
+    kind = target.kind
+    if kind.custom:
+        for field in ("kind", "apiVersion"):
+            if not body.get(field):
+                raise unrecognized(kind.kind, f"Object '{field.capitalize()}' is missing")
     version = body.get("apiVersion") or target.api_version
-    name = body.get("kind") or kind.kind
-    if not kind.custom and (version, name) != (target.api_version, kind.kind):
+    kind_name = body.get("kind") or kind.kind
+    if not kind.custom and (version, kind_name) != (target.api_version, kind.kind):
         raise bad_request(
-            f'{name} in version "{version.rpartition("/")[2]}" cannot be handled as a {kind.kind}'
+            f'{kind_name} in version "{version.rpartition("/")[2]}" cannot be handled as a {kind.kind}'
         )
     if version != target.api_version:
         expected = target.api_version
         raise bad_request(
             f"the API version in the data ({version}) does not match the expected API version ({expected})"
         )
-    item = {**body, "apiVersion": version, "kind": name}
-    validation.decodes(kind, item)
-    item = validation.stored_secret(item) if kind.label == "secrets" else item
+    return {**body, "apiVersion": version, "kind": kind_name}
+
+
+def _with_namespace(target: ApiTarget, item: Object) -> Object:
     metadata = dict(item.get("metadata") or {})
-    if kind.namespaced:
+    if target.kind.namespaced:
         if (metadata.get("namespace") or target.namespace) != target.namespace:
             raise bad_request(
                 "the namespace of the provided object does not match the namespace sent on the request"
@@ -104,7 +119,7 @@ def typed(target: ApiTarget, body: Object) -> Object:
         metadata["namespace"] = target.namespace
     else:
         metadata.pop("namespace", None)
-    return schemas.shaped(kind, target.version, {**item, "metadata": metadata})
+    return {**item, "metadata": metadata}
 
 
 def _create(world: ApiWorld, target: ApiTarget, item: Object, *, dry_run: bool = False) -> Object:
@@ -120,14 +135,16 @@ def _create(world: ApiWorld, target: ApiTarget, item: Object, *, dry_run: bool =
     if kind.generation:
         metadata["generation"] = 1
     metadata |= {"uid": str(UUID(secrets.token_hex(16))), "creationTimestamp": world.now()}
-    gone = () if kind.created_with_status or target.version not in kind.status else ("status",)
-    item = {key: value for key, value in item.items() if key not in gone} | {"metadata": metadata}
-    item = validation.completed(kind, item) if metadata.get("name") else item
+    item = {**item, "metadata": metadata}
+    if target.version in kind.status and not kind.created_with_status:
+        item.pop("status", None)
+    if metadata.get("name"):
+        item = validation.with_defaults(kind, item)
     validation.check(kind, item)
     schemas.check(kind, target.version, item, world.validate)
-    if (taken := world.store.get(kind.label, target.key)) is not None:
-        going = bool(taken["metadata"].get("deletionTimestamp"))
-        raise already_exists(kind.group, kind.plural, target.name, going=going)
+    if (existing := world.store.get(kind.label, target.key)) is not None:
+        is_terminating = bool(existing["metadata"].get("deletionTimestamp"))
+        raise already_exists(kind.group, kind.plural, target.name, is_terminating=is_terminating)
     if dry_run:
         return item
     stored = world.store.put(kind.label, target.key, item)
@@ -140,21 +157,22 @@ def _admit(world: ApiWorld, target: ApiTarget) -> None:
     """Refuse a new object if its namespace is missing, or if its namespace or definition is being deleted."""
     kind = target.kind
     if kind.namespaced:
-        if (home := world.namespace(target.namespace)) is None:
+        if (namespace := world.namespace(target.namespace)) is None:
             raise not_found("", "namespaces", target.namespace)
-        if home["metadata"].get("deletionTimestamp"):
+        if namespace["metadata"].get("deletionTimestamp"):
             why = (
                 f"unable to create new content in namespace {target.namespace} because it is being terminated"
             )
-            said = f"namespace {target.namespace} is being terminated"
-            causes = [("NamespaceTerminating", "metadata.namespace", said)]
+            message = f"namespace {target.namespace} is being terminated"
+            causes = [("NamespaceTerminating", "metadata.namespace", message)]
             raise forbidden(kind.group, kind.plural, target.name, why, causes)
-    if kind.custom and (world.definition(kind) or {"metadata": {}})["metadata"].get("deletionTimestamp"):
+    crd = world.definition(kind) if kind.custom else None
+    if crd and crd["metadata"].get("deletionTimestamp"):
         why = "create not allowed while custom resource definition is terminating"
         raise forbidden(kind.group, kind.plural, target.name, why)
 
 
-def _other_name(target: ApiTarget, name: str) -> Refused:
+def _name_mismatch(target: ApiTarget, name: str) -> Refused:
     return bad_request(f"the name of the object ({name}) does not match the name on the URL ({target.name})")
 
 
