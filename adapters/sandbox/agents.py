@@ -50,12 +50,15 @@ class Agents(Worker):
         with a real agent. The annotation OWNER_PRESENT says whether the simulated owner is there. The Node is
         requeued for the time at which the owner counts as away.
         """
-        name = body["metadata"]["name"].removeprefix(AGENT_CONFIG_PREFIX if resource == CONFIG_MAPS else "")
-        if name in self._real_agents or (found := self._seen.get((NODES, "", name))) is None:
+        name = body["metadata"]["name"]
+        if resource == CONFIG_MAPS:
+            name = name.removeprefix(AGENT_CONFIG_PREFIX)
+        node_body = self._seen.get((NODES, "", name))
+        if node_body is None or name in self._real_agents:
             return
-        node = read_node(found)
+        node = read_node(node_body)
         now = self._clock.now()
-        present = OWNER_PRESENT in found["metadata"].get("annotations", {})
+        present = OWNER_PRESENT in node_body["metadata"].get("annotations", {})
         owner = self._owners.get(name, ALWAYS_AWAY).with_presence(0, now, present=present)
         self._owners[name] = owner
         if (away_at := owner.away_at(node, now)) is not None:
@@ -64,7 +67,7 @@ class Agents(Worker):
         if config_map is None:
             return
         with contextlib.suppress(NotFound, InvalidConfig):
-            if written := agent_writes(read_agent_config(config_map), node, owner, now):
+            if annotations := agent_writes(read_agent_config(config_map), node, owner, now):
                 # A stale Node may look lent, or show an earlier question.
-                meta = {"uid": node.uid, "resourceVersion": node.resource_version, "annotations": written}
+                meta = {"uid": node.uid, "resourceVersion": node.resource_version, "annotations": annotations}
                 await self._child.merge_patch(NODES, None, name, {"metadata": meta})

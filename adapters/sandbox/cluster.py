@@ -59,15 +59,15 @@ class Cluster:
         """
         versions: dict[tuple[str, str], set[str]] = {}
         groups = {*allowed.bootstrap, *allowed.infrastructure}
-        for api_version, kind in _named(documents):
+        for api_version, kind in _kinds_used(documents):
             group, _, version = api_version.rpartition("/")
             if group in groups:
                 versions.setdefault((group, kind), {*_OLDER}).add(version)
         self.server.install(kinds.crd(kind) for kind in kinds.kinds(allowed))
-        self.server.world.validate = partial(_causes, allowed)
+        self.server.world.validate = partial(_admission_causes, allowed)
         self.server.install(
-            crd(group, CONTRACT, kind, _plural(kind), older=tuple(sorted(named - {CONTRACT})))
-            for (group, kind), named in versions.items()
+            crd(group, CONTRACT, kind, _plural(kind), older=tuple(sorted(used_versions - {CONTRACT})))
+            for (group, kind), used_versions in versions.items()
         )
         self.server.install(crd(*kind, older=_OLDER) for kind in CLUSTER_API)
 
@@ -79,18 +79,22 @@ class Cluster:
         Raises:
             Refused: the server refuses an object.
         """
-        left = []
-        for document in sorted(documents, key=lambda found: found["kind"] not in _FIRST):
+        unserved = []
+        for document in sorted(documents, key=lambda each: each["kind"] not in _FIRST):
             group, _, version = str(document["apiVersion"]).rpartition("/")
             served = self.server.world.kinds.in_version(group, version)
             kind = next((kind for kind in served if kind.kind == document["kind"]), None)
             if kind is None:
-                left.append(document)
+                unserved.append(document)
                 continue
-            home = document["metadata"].get("namespace") or DEFAULT_NAMESPACE if kind.namespaced else ""
-            if self.server.world.store.get(kind.label, (home, document["metadata"]["name"])) is None:
-                self.server.create(str(document["apiVersion"]), kind.plural, _applied(document, home), home)
-        return left
+            namespace = ""
+            if kind.namespaced:
+                namespace = document["metadata"].get("namespace") or DEFAULT_NAMESPACE
+            if self.server.world.store.get(kind.label, (namespace, document["metadata"]["name"])) is None:
+                self.server.create(
+                    str(document["apiVersion"]), kind.plural, _as_applied(document, namespace), namespace
+                )
+        return unserved
 
 
 @asynccontextmanager
@@ -136,7 +140,7 @@ async def run_stand_ins(
         group.create_task(machines.run())
 
 
-def _causes(allowed: AllowedGroups, item: Object) -> list[Cause]:
+def _admission_causes(allowed: AllowedGroups, item: Object) -> list[Cause]:
     """Return why a cluster refuses an object of 5-Spot: the CEL rules, which this server does not check."""
     if kinds.kind_of(item["apiVersion"], item["kind"]) is None:
         return []
@@ -147,14 +151,14 @@ def _causes(allowed: AllowedGroups, item: Object) -> list[Cause]:
     ]
 
 
-def _named(documents: Iterable[Mapping[str, Any]]) -> Iterable[tuple[str, str]]:
+def _kinds_used(documents: Iterable[Mapping[str, Any]]) -> Iterable[tuple[str, str]]:
     """Yield the apiVersion and the kind of all documents, and of the objects that machines embed."""
     for document in documents:
         spec = document.get("spec") or {}
-        parts = [document, spec.get("bootstrapSpec"), spec.get("infrastructureSpec")]
-        for part in (
-            parts if group_of(str(document["apiVersion"])) == kinds.SCHEDULED_MACHINE.group else parts[:1]
-        ):
+        embedded = [spec.get("bootstrapSpec"), spec.get("infrastructureSpec")]
+        is_of_5spot = group_of(str(document["apiVersion"])) == kinds.SCHEDULED_MACHINE.group
+        parts = [document, *embedded] if is_of_5spot else [document]
+        for part in parts:
             if part:
                 yield part["apiVersion"], part["kind"]
 
@@ -164,7 +168,7 @@ def _plural(kind: str) -> str:
     return f"{name[:-1]}ies" if name.endswith("y") else f"{name}s"
 
 
-def _applied(document: Mapping[str, Any], namespace: str) -> Object:
+def _as_applied(document: Mapping[str, Any], namespace: str) -> Object:
     """Return the object that `kubectl apply` would create from a document.
 
     Its resourceVersion and managedFields are dropped, in case it was read from a cluster.

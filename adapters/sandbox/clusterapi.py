@@ -62,7 +62,7 @@ class ClusterApi(Worker):
         self._hosts = hosts
         self._provision = provision
         self._remove = remove
-        self._due: dict[tuple[str, bool], float] = {}
+        self._deadlines: dict[tuple[str, bool], float] = {}
         self._first_namespace: dict[str, str] = {}
 
     async def reconcile(self, resource: Resource, body: Object) -> None:
@@ -74,25 +74,28 @@ class ClusterApi(Worker):
         meta = body["metadata"]
         namespace = meta["namespace"]
         name = meta["name"]
-        going = bool(meta.get("deletionTimestamp"))
+        is_deleted = bool(meta.get("deletionTimestamp"))
         if FINALIZER not in meta.get("finalizers", []):
-            await self._own(body)
-        if (left := self._left(meta["uid"], going=going)) > 0:
-            self.again(resource, namespace, name, left)
-        elif going and await self._has_volumes(body):
-            self._due[meta["uid"], going] = self._clock.monotonic() + VOLUME_RETRY
+            await self._adopt_dependents(body)
+        seconds_left = self._seconds_left(meta["uid"], is_deleted=is_deleted)
+        if seconds_left > 0:
+            self.again(resource, namespace, name, seconds_left)
+        elif is_deleted and await self._has_volumes(body):
+            self._deadlines[meta["uid"], is_deleted] = self._clock.monotonic() + VOLUME_RETRY
             self.again(resource, namespace, name, VOLUME_RETRY)
-        elif going:
+        elif is_deleted:
             await self._take_down(body)
         elif not (body.get("status") or {}).get("nodeRef"):
             await self._join(namespace, name)
 
-    def _left(self, uid: str, *, going: bool) -> float:
-        """Return the seconds until a host has started, or stopped if `going`, counted from the first call."""
+    def _seconds_left(self, uid: str, *, is_deleted: bool) -> float:
+        """Return the seconds until a Machine's host has started or stopped, counted from the first call."""
         now = self._clock.monotonic()
-        return self._due.setdefault((uid, going), now + (self._remove if going else self._provision)) - now
+        delay = self._remove if is_deleted else self._provision
+        deadline = self._deadlines.setdefault((uid, is_deleted), now + delay)
+        return deadline - now
 
-    async def _own(self, machine: Object) -> None:
+    async def _adopt_dependents(self, machine: Object) -> None:
         """Add our finalizer, and make the Machine own its bootstrap and infrastructure objects."""
         meta = machine["metadata"]
         namespace = meta["namespace"]
@@ -136,15 +139,15 @@ class ClusterApi(Worker):
     async def _join(self, namespace: str, name: str) -> None:
         """Start the host's kubelet, and name its Node in the Machine."""
         provider_id = f"stand-in://{namespace}/{name}"
-        node = self._node_of(namespace, name)
+        node = self._node_name(namespace, name)
         await self._gateway.merge_patch(MACHINES, namespace, name, {"spec": {"providerID": provider_id}})
         await self._hosts.switch_on(node, provider_id)
-        named = {NODE_MACHINE: name, NODE_CLUSTER_NAMESPACE: namespace}
-        await self._child.merge_patch(NODES, None, node, {"metadata": {"annotations": named}})
+        annotations = {NODE_MACHINE: name, NODE_CLUSTER_NAMESPACE: namespace}
+        await self._child.merge_patch(NODES, None, node, {"metadata": {"annotations": annotations}})
         status = {"phase": "Running", "nodeRef": {"name": node}}
         await self._gateway.merge_patch(MACHINES, namespace, name, {"status": status}, subresource="status")
 
-    def _node_of(self, namespace: str, name: str) -> str:
+    def _node_name(self, namespace: str, name: str) -> str:
         """Return the name of a host's Node. Two namespaces may have machines with the same name.
 
         The first namespace that uses a name gets it unchanged; the others get their namespace as a prefix.
@@ -165,15 +168,15 @@ class ClusterApi(Worker):
         meta = machine["metadata"]
         namespace = meta["namespace"]
         name = meta["name"]
-        node = self._node_of(namespace, name)
-        freed = {"metadata": {"finalizers": None}}
+        node = self._node_name(namespace, name)
+        no_finalizers = {"metadata": {"finalizers": None}}
         await self._hosts.switch_off(node)
         for resource, dependent in await self._dependents(machine):
             with contextlib.suppress(NotFound):
                 await self._gateway.delete(resource, namespace, dependent)
-                await self._gateway.merge_patch(resource, namespace, dependent, freed)
+                await self._gateway.merge_patch(resource, namespace, dependent, no_finalizers)
         with contextlib.suppress(NotFound):
             await self._child.delete(NODES, None, node)
-        await self._gateway.merge_patch(MACHINES, namespace, name, freed)
-        for going in (False, True):
-            self._due.pop((meta["uid"], going), None)
+        await self._gateway.merge_patch(MACHINES, namespace, name, no_finalizers)
+        for is_deleted in (False, True):
+            self._deadlines.pop((meta["uid"], is_deleted), None)

@@ -62,13 +62,13 @@ class Kubelets(Worker):
         """Stop a host's kubelet. Its Node stays, and the condition Ready becomes Unknown."""
         if self._ready_at.pop(name, None) is not None:
             with contextlib.suppress(NotFound):
-                await self._say_ready(name, "Unknown")
+                await self._write_ready_condition(name, "Unknown")
 
     async def reconcile(self, resource: Resource, body: Object) -> None:
         """Make a Node Ready, or start or delete a pod that is bound to a Node."""
         meta = body["metadata"]
         if resource == NODES:
-            await self._node(meta["name"], body)
+            await self._reconcile_node(meta["name"], body)
         elif not body["spec"].get("nodeName"):
             return
         elif meta.get("deletionTimestamp"):
@@ -80,16 +80,17 @@ class Kubelets(Worker):
                 PODS, meta["namespace"], meta["name"], {"status": status}, subresource="status"
             )
 
-    async def _node(self, name: str, body: Object) -> None:
+    async def _reconcile_node(self, name: str, body: Object) -> None:
         """Make the Node of a running host Ready if its join time is over; else reconcile it again then."""
-        if is_ready(body) or (at := self._ready_at.get(name)) is None:
+        if is_ready(body) or name not in self._ready_at:
             return
-        if (left := at - self._clock.monotonic()) > 0:
-            self.again(NODES, "", name, left)
+        seconds_left = self._ready_at[name] - self._clock.monotonic()
+        if seconds_left > 0:
+            self.again(NODES, "", name, seconds_left)
             return
-        await self._say_ready(name, "True")
+        await self._write_ready_condition(name, "True")
 
-    async def _say_ready(self, name: str, ready: str) -> None:
+    async def _write_ready_condition(self, name: str, ready: str) -> None:
         """Write a Node's status as its kubelet would, with `ready` as the status of the condition Ready."""
         condition = {"type": "Ready", "status": ready, "reason": "StandIn", "message": ""}
         known = {"kubeletVersion": VERSION, "machineID": f"machine-{name}", "systemUUID": f"system-{name}"}

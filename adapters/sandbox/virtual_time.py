@@ -65,10 +65,11 @@ class VirtualClock:
         """Return when the clock reaches or passes `when`."""
         if seconds_until(self, when) <= 0:
             return
-        sleeper = (when, asyncio.get_running_loop().create_future())
+        woken: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        sleeper = (when, woken)
         self._sleepers.append(sleeper)
         try:
-            await sleeper[1]
+            await woken
         finally:
             self._sleepers.remove(sleeper)
 
@@ -82,8 +83,12 @@ class VirtualClock:
 
     def _wake(self) -> None:
         """Wake the tasks in `sleep_until` whose deadline has come, the earliest deadline first."""
-        due = [(left, it) for when, it in self._sleepers if (left := seconds_until(self, when)) <= 0]
-        for _, sleeper in sorted(due, key=lambda entry: entry[0]):
+        expired = []
+        for when, sleeper in self._sleepers:
+            seconds_left = seconds_until(self, when)
+            if seconds_left <= 0:
+                expired.append((seconds_left, sleeper))
+        for _, sleeper in sorted(expired, key=lambda entry: entry[0]):
             if not sleeper.done():
                 sleeper.set_result(None)
 
@@ -117,7 +122,9 @@ class IdleSelector(selectors.DefaultSelector):
         The sandbox's virtual clock must not move during work, or the controllers would give up. So it stands
         still while the event loop has callbacks to run, or a thread is busy.
         """
-        if (ready := super().select(0)) or (timeout is not None and timeout <= 0):
+        ready = super().select(0)
+        loop_has_work = timeout is not None and timeout <= 0
+        if ready or loop_has_work:
             return ready
         # Data from one of our sockets reaches the other at once, or after the kernel has run.
         os.sched_yield()
@@ -129,23 +136,24 @@ class IdleSelector(selectors.DefaultSelector):
 
     def idle(self, timeout: float | None) -> list[tuple[selectors.SelectorKey, int]]:
         """Advance the clock towards the next deadline. Return once a socket is ready, or after `timeout`."""
-        left = self._clock.until_next()
-        if left is None or self.speed == 0:
+        until_deadline = self._clock.until_next()
+        if until_deadline is None or self.speed == 0:
             return super().select(timeout)
         if self.speed is None:
-            self._clock.advance(max(_GRAIN, left))
+            self._clock.advance(max(_GRAIN, until_deadline))
             return []
         ready: list[tuple[selectors.SelectorKey, int]] = []
-        if (behind := self._behind(self.speed)) < left:
-            real = (left - behind) / self.speed
-            begun = time.monotonic()
-            ready = super().select(real if timeout is None else min(real, timeout))
+        lag = self._lag_seconds(self.speed)
+        if lag < until_deadline:
+            real_seconds = (until_deadline - lag) / self.speed
+            wait_start = time.monotonic()
+            ready = super().select(real_seconds if timeout is None else min(real_seconds, timeout))
             # A wait is no work, so all of it counts.
-            behind += (time.monotonic() - begun) * self.speed
-        self._clock.advance(max(_GRAIN, min(left, behind)))
+            lag += (time.monotonic() - wait_start) * self.speed
+        self._clock.advance(max(_GRAIN, min(until_deadline, lag)))
         return ready
 
-    def _behind(self, speed: float) -> float:
+    def _lag_seconds(self, speed: float) -> float:
         """Return the virtual seconds by which the clock lags behind real time multiplied by `speed`.
 
         The clock pauses during work, and catches up afterwards. A lag beyond _CATCH_UP real seconds is
@@ -161,7 +169,7 @@ class IdleSelector(selectors.DefaultSelector):
         return max(0.0, behind)
 
 
-class _AtOnce(ThreadPoolExecutor):
+class _InlineExecutor(ThreadPoolExecutor):
     """An executor that runs each function in the caller's thread. The clock would not wait for another."""
 
     def submit(self, fn: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
@@ -183,7 +191,7 @@ class VirtualLoop(asyncio.SelectorEventLoop):
     def __init__(self, selector: IdleSelector) -> None:
         """Create a loop whose selector advances the virtual clock, and whose executor uses no threads."""
         super().__init__(selector)
-        self.set_default_executor(_AtOnce())
+        self.set_default_executor(_InlineExecutor())
 
     async def sock_connect(self, sock: socket.socket, address: Any) -> None:
         """Connect a socket to an address of this machine. Raise OSError for another machine's.

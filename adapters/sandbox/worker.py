@@ -38,8 +38,8 @@ class Worker(ABC):
         """Watch the kinds of this controller, and reconcile each object that changes, until cancelled."""
         async with asyncio.TaskGroup() as group:
             for gateway, resource in self._watched:
-                mark = partial(self._mark, resource)
-                reflector = Reflector(gateway, resource, clock=self._clock, read=whole, on_change=mark)
+                callback = partial(self._on_change, resource)
+                reflector = Reflector(gateway, resource, clock=self._clock, read=whole, on_change=callback)
                 group.create_task(reflector.run())
             group.create_task(self._work())
 
@@ -47,7 +47,7 @@ class Worker(ABC):
         """Reconcile an object again after some seconds."""
         self._queue.add_at((resource, namespace, name), self._clock.monotonic() + after)
 
-    def _mark(
+    def _on_change(
         self, resource: Resource, key: tuple[str, str], _old: Object | None, new: Object | None
     ) -> None:
         """Remember the new state of a changed object and enqueue it, or forget a deleted one."""

@@ -32,10 +32,10 @@ class Workloads:
     def __init__(self, store: ObjectStore) -> None:
         """Listen to the store's changes, to act as the scheduler, the node and the disruption controller.
 
-        `_planned` says that a pass is scheduled. `_events` has the keys of the Events, oldest first.
+        `_events` has the keys of the Events, oldest first.
         """
         self._store = store
-        self._planned = False
+        self._is_pass_scheduled = False
         self._events: deque[Key] = deque()
         store.listen(self._changed)
 
@@ -48,47 +48,56 @@ class Workloads:
         if change.resource == EVENTS and change.old is None:
             self._events.append(change.key)
             if len(self._events) > _EVENTS_KEPT:
-                asyncio.get_running_loop().call_soon(self._forget, self._events.popleft())
-        if change.resource in (POD.label, NODE.label, BUDGET.label) and not self._planned:
-            self._planned = True
-            asyncio.get_running_loop().call_soon(self._settle)
+                asyncio.get_running_loop().call_soon(self._delete_event, self._events.popleft())
+        if change.resource in (POD.label, NODE.label, BUDGET.label) and not self._is_pass_scheduled:
+            self._is_pass_scheduled = True
+            asyncio.get_running_loop().call_soon(self._run_pass)
 
-    def _forget(self, event: Key) -> None:
+    def _delete_event(self, event: Key) -> None:
         """Delete an old Event if it still exists, so that Events do not fill the sandbox's memory."""
         if self._store.get(EVENTS, event) is not None:
             self._store.remove(EVENTS, event)
 
-    def _settle(self) -> None:
-        """Remove the not-ready taint from Ready Nodes, schedule pods, and update the disruption budgets."""
-        self._planned = False
-        nodes = {key[1]: node for key, node in self._store.items(NODE.label)}
-        for name, node in nodes.items():
-            taints = node["spec"].get("taints") or []
-            left = [taint for taint in taints if taint["key"] != _NOT_READY]
-            if is_ready(node) and left != taints:
-                spec = {**node["spec"], "taints": left}
-                nodes[name] = self._store.put(NODE.label, ("", name), {**node, "spec": spec})
+    def _run_pass(self) -> None:
+        self._is_pass_scheduled = False
+        nodes = {
+            name: self._untaint_if_ready(name, node) for (_, name), node in self._store.items(NODE.label)
+        }
         self._place_pods(nodes)
-        pods = [(key[0], pod) for key, pod in self._store.items(POD.label)]
+        self._update_budgets()
+
+    def _untaint_if_ready(self, name: str, node: Object) -> Object:
+        """Remove the not-ready taint from a Ready Node. Return the Node as it is stored now."""
+        taints = node["spec"].get("taints") or []
+        other_taints = [taint for taint in taints if taint["key"] != _NOT_READY]
+        if not is_ready(node) or other_taints == taints:
+            return node
+        spec = {**node["spec"], "taints": other_taints}
+        return self._store.put(NODE.label, ("", name), {**node, "spec": spec})
+
+    def _update_budgets(self) -> None:
+        pods = self._store.items(POD.label)
         for key, budget in self._store.items(BUDGET.label):
-            status = {**budget["status"], **_counts(budget, (pod for home, pod in pods if home == key[0]))}
+            namespace, _ = key
+            pods_in_namespace = (pod for (pod_namespace, _), pod in pods if pod_namespace == namespace)
+            status = {**budget["status"], **_budget_status(budget, pods_in_namespace)}
             if status != budget["status"]:
                 self._store.put(BUDGET.label, key, {**budget, "status": status})
 
     def _place_pods(self, nodes: dict[str, Object]) -> None:
         """Bind each unbound pod to the fitting Ready Node with the fewest pods. Delete pods of gone Nodes."""
         pods = self._store.items(POD.label)
-        load = Counter(pod["spec"].get("nodeName") for _, pod in pods)
+        pods_per_node = Counter(pod["spec"].get("nodeName") for _, pod in pods)
         for key, pod in pods:
-            bound = pod["spec"].get("nodeName")
-            if bound:
-                if bound not in nodes:
+            bound_node = pod["spec"].get("nodeName")
+            if bound_node:
+                if bound_node not in nodes:
                     self._store.remove(POD.label, key)
                 continue
             fitting = [name for name, node in nodes.items() if is_ready(node) and _fits(pod, node)]
             if fitting and not pod["metadata"].get("deletionTimestamp"):
-                name = min(fitting, key=lambda name: (load[name], name))
-                load[name] += 1
+                name = min(fitting, key=lambda name: (pods_per_node[name], name))
+                pods_per_node[name] += 1
                 self._store.put(POD.label, key, {**pod, "spec": {**pod["spec"], "nodeName": name}})
 
 
@@ -97,19 +106,26 @@ def _fits(pod: Object, node: Object) -> bool:
     spec = pod["spec"]
     labels = node["metadata"].get("labels") or {}
     taints = [taint for taint in node["spec"].get("taints") or [] if taint["effect"] != "PreferNoSchedule"]
-    return (
-        not node["spec"].get("unschedulable")
-        and (spec.get("nodeSelector") or {}).items() <= labels.items()
-        and all(any(_tolerates(entry, taint) for entry in spec.get("tolerations") or []) for taint in taints)
-    )
+    if node["spec"].get("unschedulable"):
+        return False
+    node_selector = spec.get("nodeSelector") or {}
+    has_selected_labels = node_selector.items() <= labels.items()
+    return has_selected_labels and all(_is_tolerated(taint, spec) for taint in taints)
+
+
+def _is_tolerated(taint: Object, pod_spec: Object) -> bool:
+    return any(_tolerates(toleration, taint) for toleration in pod_spec.get("tolerations") or [])
 
 
 def _tolerates(toleration: Object, taint: Object) -> bool:
-    same = toleration.get("operator") == "Exists" or toleration.get("value", "") == taint.get("value", "")
-    return same and all(not toleration.get(key) or toleration[key] == taint[key] for key in ("key", "effect"))
+    accepts_any_value = toleration.get("operator") == "Exists"
+    if not accepts_any_value and toleration.get("value", "") != taint.get("value", ""):
+        return False
+    # An empty key or effect matches all.
+    return all(not toleration.get(field) or toleration[field] == taint[field] for field in ("key", "effect"))
 
 
-def _counts(budget: Object, pods: Iterable[Object]) -> Object:
+def _budget_status(budget: Object, pods: Iterable[Object]) -> Object:
     """Return the numbers in the status of a disruption budget."""
     spec = budget["spec"]
     selected = [
@@ -119,10 +135,10 @@ def _counts(budget: Object, pods: Iterable[Object]) -> Object:
     ]
     expected = len(selected)
     healthy = sum(is_ready(pod) and not pod["metadata"].get("deletionTimestamp") for pod in selected)
-    if (most := spec.get("maxUnavailable")) is not None:
-        desired = expected - _share(most, expected)
+    if (max_unavailable := spec.get("maxUnavailable")) is not None:
+        desired = expected - _pod_count(max_unavailable, expected)
     else:
-        desired = _share(spec.get("minAvailable", 1), expected)
+        desired = _pod_count(spec.get("minAvailable", 1), expected)
     return {
         "expectedPods": expected,
         "currentHealthy": healthy,
@@ -132,6 +148,6 @@ def _counts(budget: Object, pods: Iterable[Object]) -> Object:
     }
 
 
-def _share(value: Any, of: int) -> int:
+def _pod_count(value: Any, total: int) -> int:
     """Return a number of pods that is written as a number or as a percentage."""
-    return math.ceil(int(value.rstrip("%")) * of / 100) if isinstance(value, str) else int(value)
+    return math.ceil(int(value.rstrip("%")) * total / 100) if isinstance(value, str) else int(value)
