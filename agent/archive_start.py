@@ -42,17 +42,17 @@ class _Importer(zipimport.zipimporter):
         file = self.get_filename(fullname)
         source = self.get_data(file)
         # The docstrings of the commands are their help.
-        level = 1 if fullname.startswith(("fivespot.agent.commands.", "fivespot.agent.main")) else 2
-        build = functools.partial(compile, source, file, "exec", dont_inherit=True, optimize=level)
+        optimize_level = 1 if fullname.startswith(("fivespot.agent.commands.", "fivespot.agent.main")) else 2
+        build = functools.partial(compile, source, file, "exec", dont_inherit=True, optimize=optimize_level)
         if not self.forks or len(source) < _LARGE:
             return build()
         # The next module can reuse the memory of attrs' discarded classes and generated sources.
         linecache.clearcache()
         gc.collect()
-        return _in_child(build) or build()
+        return _compile_in_child(build) or build()
 
 
-def _in_child(build: Callable[[], CodeType]) -> CodeType | None:
+def _compile_in_child(build: Callable[[], CodeType]) -> CodeType | None:
     """Run `build` in a child process, and return the code that it compiles; None if the child fails.
 
     The compiler's memory ends with the child, and does not stay with the agent.
@@ -69,7 +69,8 @@ def _in_child(build: Callable[[], CodeType]) -> CodeType | None:
                 finally:
                     os._exit(1)
         data = result.read()
-    return marshal.loads(data) if os.waitpid(child, 0)[1] == 0 else None  # noqa: S302 - from our child
+    _pid, wait_status = os.waitpid(child, 0)
+    return marshal.loads(data) if wait_status == 0 else None  # noqa: S302 - from our child
 
 
 def start() -> None:
@@ -78,7 +79,7 @@ def start() -> None:
     The archive stays open, so that an upgrade may replace the file. The process gets the name `5spot-agent`,
     by which an agent recognizes its own commands. `run` takes a path that saves memory.
     """
-    _pin(sys.path[0])
+    _pin_archive(sys.path[0])
     with contextlib.suppress(OSError), open("/proc/self/comm", "w") as name:  # noqa: PTH123
         name.write("5spot-agent")
     if sys.argv[1:2] == ["run"] and sys.platform == "linux":
@@ -109,7 +110,7 @@ def _run() -> None:
     exits.execute(click.Group(commands=[run.command], context_settings=exits.SETTINGS))
 
 
-def _pin(path: str) -> None:
+def _pin_archive(path: str) -> None:
     """Open the archive, and import through that descriptor from now on, even if the file is replaced.
 
     Otherwise zipimport would open the path again for each module.

@@ -52,7 +52,10 @@ class Telemetry:
     def problem(self, part: str, problem: str, *, level: str = "error") -> None:
         """Set what is wrong with a part of the agent, and log a change. An empty text means that it works."""
         if problem != self._problems.get(part, ""):
-            self.log(level if problem else "info", problem or f"{part}: ok")
+            if problem:
+                self.log(level, problem)
+            else:
+                self.log("info", f"{part}: ok")
         self._problems[part] = problem
 
     def use_detector(self, name: str, reason: str) -> None:
@@ -83,6 +86,14 @@ class Telemetry:
             f"fivespot_agent_event_overflows_total {self.overflows}\n"
         )
 
+    def page(self, path: str) -> tuple[int, str]:
+        """Return the HTTP code and the text for a GET of this path."""
+        if path == "/metrics":
+            return 200, self.metrics()
+        if path == "/readyz":
+            return self.readiness()
+        return 404, "there are /metrics and /readyz\n"
+
     def serve(self, address: str, port: int) -> "BaseServer":
         """Serve /metrics and /readyz in a thread. Raise FivespotError if the port cannot be used."""
         from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer  # noqa: PLC0415 - saves memory
@@ -91,8 +102,7 @@ class Telemetry:
 
         class Handler(BaseHTTPRequestHandler):
             def do_GET(self) -> None:
-                pages = {"/metrics": lambda: (200, telemetry.metrics()), "/readyz": telemetry.readiness}
-                code, text = pages.get(self.path, lambda: (404, "there are /metrics and /readyz\n"))()
+                code, text = telemetry.page(self.path)
                 self.send_response(code)
                 self.send_header("Content-Type", "text/plain; charset=utf-8")
                 self.end_headers()

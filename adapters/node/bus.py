@@ -62,9 +62,11 @@ def call(bus: DBusConnection, to: DBusAddress, method: str, signature: str = "",
 def value_of(bus: DBusConnection, owner: DBusAddress, name: str) -> Any:
     """Return a D-Bus property of the object `owner`; None after any D-Bus error, as if it is missing."""
     try:
-        return call(bus, owner.with_interface(PROPERTIES), "Get", "ss", owner.interface, name)[0][1]
+        variant = call(bus, owner.with_interface(PROPERTIES), "Get", "ss", owner.interface, name)[0]
     except DBusErrorResponse:
         return None
+    _signature, value = variant
+    return value
 
 
 def is_error(error: DBusErrorResponse, name: str) -> bool:

@@ -30,15 +30,20 @@ def desktop_programs(procfs: Procfs, uids: Collection[int]) -> tuple[set[str], d
     times, by uid, say when GNOME locks and suspends; None if they cannot be read.
     """
     names = set()
-    gnome = {}
+    idle_times_by_uid = {}
     for pid in procfs.pids():
         folder = Path(procfs.root, str(pid))
         with suppress(OSError):
-            if (owner := folder.stat()).st_uid in uids:
-                names.add(name := (folder / "comm").read_text(errors="replace").strip())
-                if name == GNOME and owner.st_uid not in gnome:
-                    gnome[owner.st_uid] = _times_of(procfs.environment(pid), owner.st_uid, owner.st_gid)
-    return names, gnome
+            stat = folder.stat()
+            if stat.st_uid not in uids:
+                continue
+            name = (folder / "comm").read_text(errors="replace").strip()
+            names.add(name)
+            if name == GNOME and stat.st_uid not in idle_times_by_uid:
+                idle_times_by_uid[stat.st_uid] = _read_idle_times(
+                    procfs.environment(pid), stat.st_uid, stat.st_gid
+                )
+    return names, idle_times_by_uid
 
 
 def host_processes(procfs: Procfs, name: str) -> Iterator[Path]:
@@ -66,7 +71,7 @@ def remote_desktops(procfs: Procfs, matched: Collection[int]) -> list[tuple[str,
     return found
 
 
-def _times_of(environment: bytes | None, uid: int, gid: int) -> IdleTimes | None:
+def _read_idle_times(environment: bytes | None, uid: int, gid: int) -> IdleTimes | None:
     """Return GNOME's idle times for a user; None if they cannot be read.
 
     This runs `gsettings` as that user, with the variables of `environment` that select the settings.
@@ -75,7 +80,7 @@ def _times_of(environment: bytes | None, uid: int, gid: int) -> IdleTimes | None
         return None
     is_root = os.geteuid() == 0
     try:
-        pairs = (it.partition("=") for it in os.fsdecode(environment).split("\0"))
+        pairs = (variable.partition("=") for variable in os.fsdecode(environment).split("\0"))
         done = subprocess.run(
             ["/usr/bin/gsettings", "list-recursively"],
             env={name: value for name, _, value in pairs if name in _CHOOSE_SETTINGS},
@@ -89,7 +94,15 @@ def _times_of(environment: bytes | None, uid: int, gid: int) -> IdleTimes | None
             timeout=_GSETTINGS_TIMEOUT,
             check=True,
         )
-        lines = (line.split(maxsplit=2) for line in done.stdout.decode(errors="replace").splitlines())
-        return idle_times({" ".join(words[:2]): words[-1] for words in lines if words})
+        return idle_times(_parse_gsettings(done.stdout.decode(errors="replace")))
     except (OSError, LookupError, ValueError, subprocess.SubprocessError):
         return None
+
+
+def _parse_gsettings(output: str) -> dict[str, str]:
+    """Return the value in each line `SCHEMA KEY VALUE`, by `SCHEMA KEY`."""
+    settings = {}
+    for line in output.splitlines():
+        if words := line.split(maxsplit=2):
+            settings[" ".join(words[:2])] = words[-1]
+    return settings

@@ -42,7 +42,7 @@ class FileSet:
                     _make_folder(path.parent)
                     stage_file(path, *new)
                 if path in self._existing:
-                    _keep(path)
+                    _back_up(path)
             except OSError as error:
                 raise OSError(error.errno, error.strerror, str(path)) from None
 
@@ -56,11 +56,12 @@ class FileSet:
 
     def revert(self) -> None:
         """Put the old files back, also after a part of `commit`."""
-        for path in self._wanted:
+        for path, new in self._wanted.items():
             if path not in self._existing:
                 path.unlink(missing_ok=True)
-            # A file that `commit` could not replace is still the old one.
-            elif not (self._wanted[path] and staged_path(path).exists()):
+                continue
+            is_still_old = new is not None and staged_path(path).exists()
+            if not is_still_old:
                 kept_path(path).replace(path)
 
     def close(self) -> None:
@@ -81,7 +82,7 @@ def _make_folder(folder: Path) -> None:
         folder.chmod(0o755)
 
 
-def _keep(path: Path) -> None:
+def _back_up(path: Path) -> None:
     """Keep the old file under `kept_path`, as a hard link or else as a copy."""
     try:
         os.link(path, kept_path(path), follow_symlinks=False)

@@ -36,7 +36,7 @@ _LAST_LIST: Final = Path(COPY_PATH)
 _MODES: Final = {PROXY: 0o600, NETWORK_HOOK: 0o755}
 _NO_PYTHON: Final = 69
 """The exit status of agent/packaging/launcher.sh on a host without a Python that it may use."""
-_TRIAL: Final = 120
+_TRIAL_SECONDS: Final = 120
 """Seconds in which a new archive has to print its version."""
 _MOST_LINES: Final = 5
 _INTERRUPTS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
@@ -71,35 +71,44 @@ def install(
         FivespotError: a file cannot be written, or the new agent does not start.
         KeyboardInterrupt: also for SIGTERM and SIGHUP.
     """
-    texts = {UNIT: unit.encode(), OWNER_FIRST_UNIT: units.OWNER_FIRST.encode() if owner_first else None}
+    unit_texts = {UNIT: unit.encode(), OWNER_FIRST_UNIT: units.OWNER_FIRST.encode() if owner_first else None}
     hook = NETWORK_HOOK_SCRIPT.encode() if has_network_manager() else None
-    changes = _changes(program, {**texts, CONFIG: config, PROXY: proxy or None, NETWORK_HOOK: hook})
-    wanted = [path for path, text in texts.items() if text]
+    changes = _changed_files(
+        program, {**unit_texts, CONFIG: config, PROXY: proxy or None, NETWORK_HOOK: hook}
+    )
+    wanted_units = [path for path, text in unit_texts.items() if text]
     # A running agent reads a new configuration by itself.
-    reasons = {OWNER_FIRST_UNIT: {PROGRAM, OWNER_FIRST_UNIT}, UNIT: {PROGRAM, UNIT, PROXY}}
-    outdated = [path for path, files in reasons.items() if files & changes.keys()]
-    waits = ""
+    files_read_at_start = {OWNER_FIRST_UNIT: {PROGRAM, OWNER_FIRST_UNIT}, UNIT: {PROGRAM, UNIT, PROXY}}
+    outdated_units = [path for path, files in files_read_at_start.items() if files & changes.keys()]
+    wait_reason = ""
     with _interruptible(), contextlib.closing(FileSet(changes)) as files:
         try:
             files.stage()
-            if program.startswith(b"#!"):
+            is_archive = program.startswith(b"#!")
+            if is_archive:
                 path = staged_path(PROGRAM) if PROGRAM in changes else PROGRAM
-                waits = _try_archive(path, may_wait=may_wait and not UNIT.exists())
+                wait_reason = _try_archive(path, may_wait=may_wait and not UNIT.exists())
         except OSError as error:
             raise FivespotError(f"{file_problem(error)}. Nothing was changed") from None
-        before = {path: _states(path) for path in texts}
+        states_before = {path: _unit_states(path) for path in unit_texts}
         try:
-            _switch(files, outdated, wanted, waits=bool(waits))
+            _switch(files, outdated_units, wanted_units, awaits_python=bool(wait_reason))
             _ignore_interrupts()
         except BaseException as error:
             _ignore_interrupts()
-            why = file_problem(error) if isinstance(error, OSError) else str(error) or "interrupted"
-            _switch_back(files, outdated, before, why)
+            why = _failure_text(error)
+            _switch_back(files, outdated_units, states_before, why)
             if isinstance(error, OSError | FivespotError):
                 raise FivespotError(f"{why}. The services and their files are as before") from None
             raise
-    _tidy(follows=config is None, owner_first=owner_first)
-    return waits
+    _delete_unused_state(follows=config is None, owner_first=owner_first)
+    return wait_reason
+
+
+def _failure_text(error: BaseException) -> str:
+    if isinstance(error, OSError):
+        return file_problem(error)
+    return str(error) or "interrupted"
 
 
 def uninstall() -> None:
@@ -111,10 +120,10 @@ def uninstall() -> None:
         FivespotError: systemd refuses.
         OSError: a file cannot be deleted.
     """
-    _remove(OWNER_FIRST_UNIT)
-    _remove(UNIT)
+    _remove_service(OWNER_FIRST_UNIT)
+    _remove_service(UNIT)
     systemctl("daemon-reload")
-    _tidy(follows=False, owner_first=False)
+    _delete_unused_state(follows=False, owner_first=False)
     shutil.rmtree(_RUNTIME, ignore_errors=True)
     remove_file(CONFIG)
     remove_file(PROXY)
@@ -135,36 +144,51 @@ def file_problem(error: OSError) -> str:
     return f"{error.filename}: {error.strerror}; {remedies.get(error.errno or 0, 'check it and its folder')}"
 
 
-def open_folder() -> Path | None:
+def unsafe_program_folder() -> Path | None:
     """Return a folder above the installed program that is unsafe; None if there is none.
 
     A folder is unsafe if a user other than root could replace the program through it, or if it is a home
     folder.
     """
-    for folder in (*PROGRAM.parents, *(PROGRAM.parent.resolve() / PROGRAM.name).parents):
-        if folder.exists():
-            found = folder.stat()
-            is_shared = found.st_mode & 0o022 and not found.st_mode & stat.S_ISVTX
-            if found.st_uid != 0 or is_shared or str(folder) in {"/home", "/root", "/var/home"}:
-                return folder
+    resolved_program = PROGRAM.parent.resolve() / PROGRAM.name
+    for folder in (*PROGRAM.parents, *resolved_program.parents):
+        if folder.exists() and _is_unsafe(folder):
+            return folder
     return None
 
 
-def _changes(program: bytes, texts: Mapping[Path, bytes | None]) -> dict[Path, tuple[bytes, int] | None]:
+def _is_unsafe(folder: Path) -> bool:
+    status = folder.stat()
+    others_may_write = status.st_mode & (stat.S_IWGRP | stat.S_IWOTH)
+    is_sticky = status.st_mode & stat.S_ISVTX
+    if others_may_write and not is_sticky:
+        return True
+    return status.st_uid != 0 or str(folder) in {"/home", "/root", "/var/home"}
+
+
+def _changed_files(
+    program: bytes, texts: Mapping[Path, bytes | None]
+) -> dict[Path, tuple[bytes, int] | None]:
     """Return the files that differ from the host's, as `FileSet` takes them.
 
     That is the new content and mode of each file, or None to delete it. `program` is the agent's executable,
     and `texts` has the other files, with None for one that must not exist.
     """
     changes: dict[Path, tuple[bytes, int] | None] = {}
-    # A link, or a copy that belongs to a user, may have the right content.
-    found = PROGRAM.lstat() if read_file(PROGRAM) == program else None
-    if found is None or (found.st_uid, found.st_mode) != (0, stat.S_IFREG | 0o755):
+    if not _is_installed(program):
         changes[PROGRAM] = program, 0o755
     for path, text in texts.items():
         if read_file(path) != text:
             changes[path] = None if text is None else (text, _MODES.get(path, 0o644))
     return changes
+
+
+def _is_installed(program: bytes) -> bool:
+    if read_file(PROGRAM) != program:
+        return False
+    # A link, or a copy that belongs to a user, may have the right content.
+    status = PROGRAM.lstat()
+    return status.st_uid == 0 and status.st_mode == stat.S_IFREG | 0o755
 
 
 def _try_archive(path: Path, *, may_wait: bool) -> str:
@@ -175,46 +199,58 @@ def _try_archive(path: Path, *, may_wait: bool) -> str:
     """
     try:
         done = subprocess.run(  # noqa: S603 - our own program
-            [path, "--version"], capture_output=True, env={}, timeout=_TRIAL, check=False
+            [path, "--version"], capture_output=True, env={}, timeout=_TRIAL_SECONDS, check=False
         )
     except subprocess.TimeoutExpired:
-        raise FivespotError(f"the new agent has hung for {_TRIAL} seconds. Nothing was changed") from None
-    lines = done.stderr.decode(errors="replace").strip().splitlines()
-    # The cause ends a traceback, but the shell and the loader print it before the launcher's message.
-    shown = lines[-1:] if b"Traceback" in done.stderr else list(dict.fromkeys(lines))[-_MOST_LINES:]
-    last = "; ".join(line.removeprefix("Error: ") for line in shown)
+        raise FivespotError(
+            f"the new agent has hung for {_TRIAL_SECONDS} seconds. Nothing was changed"
+        ) from None
     if done.returncode == 0:
         return ""
+    message = _error_summary(done.stderr)
     if done.returncode != _NO_PYTHON:
-        last = f"the new agent does not start on this host: {last or f'exit status {done.returncode}'}"
-    elif may_wait:
-        return last
-    raise FivespotError(f"{last}. Nothing was changed")
+        cause = message or f"exit status {done.returncode}"
+        raise FivespotError(f"the new agent does not start on this host: {cause}. Nothing was changed")
+    if may_wait:
+        return message
+    raise FivespotError(f"{message}. Nothing was changed")
 
 
-def _states(unit: Path) -> set[str]:
+def _error_summary(stderr: bytes) -> str:
+    lines = stderr.decode(errors="replace").strip().splitlines()
+    # The cause ends a traceback, but the shell and the loader print it before the launcher's message.
+    if b"Traceback" in stderr:
+        relevant = lines[-1:]
+    else:
+        distinct = list(dict.fromkeys(lines))
+        relevant = distinct[-_MOST_LINES:]
+    return "; ".join(line.removeprefix("Error: ") for line in relevant)
+
+
+def _unit_states(unit: Path) -> set[str]:
     """Return whether a unit runs and whether it is enabled, in systemd's words."""
     shown = systemctl("show", "--value", "--property=ActiveState,UnitFileState", unit.name, may_fail=True)
     return set(shown.split()) if unit.exists() else {"inactive", "disabled"}
 
 
-def _switch(files: FileSet, outdated: Sequence[Path], wanted: Sequence[Path], *, waits: bool) -> None:
+def _switch(
+    files: FileSet, outdated_units: Sequence[Path], wanted_units: Sequence[Path], *, awaits_python: bool
+) -> None:
     """Stop the outdated services, put the new files in place, and enable and start the wanted services.
 
-    Both lists have paths of unit files. With `waits`, the host has no Python yet, so this does not wait for
-    the services to be ready.
+    If the host still `awaits_python`, this does not wait for the services to be ready.
     """
-    for path in outdated:
-        if path not in wanted and path.exists():
+    for path in outdated_units:
+        if path not in wanted_units and path.exists():
             systemctl("disable", path.name)
         systemctl("stop", path.name, may_fail=True)
     files.commit()
     systemctl("daemon-reload")
-    names = [path.name for path in wanted]
+    names = [path.name for path in wanted_units]
     systemctl("enable", *names)
     try:
         # The units have Type=notify, so this fails if a program ends before it is ready.
-        systemctl("start", *(["--no-block"] if waits else []), *names)
+        systemctl("start", *(["--no-block"] if awaits_python else []), *names)
     except FivespotError:
         logs = " ".join(f"--unit {name}" for name in names)
         raise FivespotError(f"the new agent does not start; `journalctl {logs}` shows why") from None
@@ -226,9 +262,9 @@ def _switch_back(files: FileSet, outdated: Sequence[Path], before: Mapping[Path,
     `outdated` has the units that the installation has stopped to replace their files. If the undo fails too,
     raise a FivespotError that begins with `why`, the cause of the first failure.
     """
-    ran = [path for path, states in before.items() if not states & {"inactive", "failed"}]
+    previously_running = [path for path, states in before.items() if not states & {"inactive", "failed"}]
     for path, states in before.items():
-        if path in outdated or path not in ran:
+        if path in outdated or path not in previously_running:
             systemctl("stop", path.name, may_fail=True)
             systemctl("reset-failed", path.name, may_fail=True)
         if "disabled" in states:
@@ -239,18 +275,18 @@ def _switch_back(files: FileSet, outdated: Sequence[Path], before: Mapping[Path,
         for path, states in before.items():
             if "enabled" in states:
                 systemctl("enable", path.name, may_fail=True)
-        if ran:
-            systemctl("start", *(path.name for path in ran))
+        if previously_running:
+            systemctl("start", *(path.name for path in previously_running))
     except (OSError, FivespotError) as error:
         raise FivespotError(
             f"{why}. The previous agent does not run either, so this host is not protected: {error}"
         ) from None
     if not UNIT.exists():
-        _tidy(follows=False, owner_first=False)
+        _delete_unused_state(follows=False, owner_first=False)
         shutil.rmtree(_RUNTIME, ignore_errors=True)
 
 
-def _tidy(*, follows: bool, owner_first: bool) -> None:
+def _delete_unused_state(*, follows: bool, owner_first: bool) -> None:
     """Delete what earlier installations have left, and the present one does not use.
 
     `follows` says that the agent follows its machine's spec, and so needs its stored copy of the last list of
@@ -301,7 +337,7 @@ def _ignore_interrupts() -> None:
         signal.signal(number, signal.SIG_IGN)
 
 
-def _remove(unit: Path) -> None:
+def _remove_service(unit: Path) -> None:
     """Stop and disable a systemd service, and delete its unit file. The service need not exist."""
     if unit.exists():
         systemctl("disable", "--now", unit.name)

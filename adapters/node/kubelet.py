@@ -25,7 +25,11 @@ def host_processes(procfs: Procfs) -> list[HostProcess]:
             return None
         return HostProcess(files.content("cgroup") or b"", stat.comm in KUBELET_PROCESSES)
 
-    return call(lambda: [found for pid in procfs.pids() if (found := read(ProcessFiles(procfs.root, pid)))])
+    def read_all() -> list[HostProcess]:
+        processes = (read(ProcessFiles(procfs.root, pid)) for pid in procfs.pids())
+        return [process for process in processes if process]
+
+    return call(read_all)
 
 
 def enabled_service() -> str:

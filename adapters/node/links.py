@@ -14,21 +14,22 @@ def real_path(path: bytes, root: bytes, visit: Callable[[bytes], object] = lambd
     `os.path.realpath` would follow an absolute link out of `root`.
     `visit` gets each file and folder on the way.
     """
-    real = b""
+    resolved = b""
     remaining = path.split(b"/")
-    links = 0
-    while remaining and links <= _MAX_LINKS:
+    links_followed = 0
+    while remaining and links_followed <= _MAX_LINKS:
         name = remaining.pop(0)
         if name == b"..":
-            real = real.rpartition(b"/")[0]
+            resolved = resolved.rpartition(b"/")[0]
         elif name not in (b"", b"."):
-            visit(real + b"/" + name)
+            visit(resolved + b"/" + name)
             try:
-                target = os.readlink(root + real + b"/" + name)  # noqa: PTH115 - bytes
+                target = os.readlink(root + resolved + b"/" + name)  # noqa: PTH115 - bytes
             except OSError:  # it is no link
-                real += b"/" + name
+                resolved += b"/" + name
             else:
-                real = b"" if target.startswith(b"/") else real
+                if target.startswith(b"/"):
+                    resolved = b""
                 remaining = target.split(b"/") + remaining
-                links = links + 1
-    return None if remaining else real
+                links_followed += 1
+    return None if remaining else resolved

@@ -6,7 +6,7 @@ import socket
 import struct
 import time
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from pathlib import Path
 from threading import Thread
@@ -67,31 +67,47 @@ def listen(path: Path) -> socket.socket:
 def serve(server: socket.socket, answer: Callable[[bytes, Caller], bytes]) -> NoReturn:
     """Serve the socket forever: pass each request to `answer` in a thread, and send back the result.
 
-    Each round of the loop starts one such thread. Root goes first, and then the user with the fewest
-    connections.
+    Each round of the loop starts at most one such thread.
     """
     server.settimeout(0)
-    waiting: dict[socket.socket, Caller] = {}
-    answering: dict[Thread, int] = {}
+    callers: dict[socket.socket, Caller] = {}
+    uid_by_thread: dict[Thread, int] = {}
     while True:
-        select.select([server, *waiting], [], [])
-        _accept(server, waiting)
-        answering = {thread: uid for thread, uid in answering.items() if thread.is_alive()}
-        busy = Counter(answering.values())
-        counts = Counter(caller.uid for caller in waiting.values())
-        asking = [it for it in _asking(waiting) if _has_thread(waiting[it].uid, busy)]
-        if asking:
-            connection = min(asking, key=lambda it: waiting[it].uid and counts[waiting[it].uid])
-            caller = waiting.pop(connection)
+        select.select([server, *callers], [], [])
+        _accept(server, callers)
+        uid_by_thread = {thread: uid for thread, uid in uid_by_thread.items() if thread.is_alive()}
+        connection = _next_to_answer(callers, threads_by_uid=Counter(uid_by_thread.values()))
+        if connection is not None:
+            caller = callers.pop(connection)
             thread = Thread(target=_answer, args=(connection, caller, answer), name="answer", daemon=True)
-            answering[thread] = caller.uid
+            uid_by_thread[thread] = caller.uid
             thread.start()
         time.sleep(_PAUSE)
 
 
-def _has_thread(uid: int, busy: Counter[int]) -> bool:
-    """Whether another request of this user may get a thread. `busy` counts the threads by uid."""
-    return busy[uid] < _THREADS_OF_USER and (uid == 0 or busy.total() - busy[0] < _THREADS)
+def _next_to_answer(
+    callers: dict[socket.socket, Caller], threads_by_uid: Counter[int]
+) -> socket.socket | None:
+    """Choose a connection with a request: root's first, then that of the user with the fewest connections."""
+    connections_by_uid = Counter(caller.uid for caller in callers.values())
+
+    def rank(connection: socket.socket) -> int:
+        uid = callers[connection].uid
+        return 0 if uid == 0 else connections_by_uid[uid]
+
+    candidates = [
+        connection
+        for connection in _connections_with_request(callers)
+        if _may_start_thread(callers[connection].uid, threads_by_uid)
+    ]
+    return min(candidates, key=rank, default=None)
+
+
+def _may_start_thread(uid: int, threads_by_uid: Counter[int]) -> bool:
+    if threads_by_uid[uid] >= _THREADS_OF_USER:
+        return False
+    non_root_threads = threads_by_uid.total() - threads_by_uid[0]
+    return uid == 0 or non_root_threads < _THREADS
 
 
 def _answer(connection: socket.socket, caller: Caller, answer: Callable[[bytes, Caller], bytes]) -> None:
@@ -103,37 +119,53 @@ def _answer(connection: socket.socket, caller: Caller, answer: Callable[[bytes, 
         connection.send(answer(connection.recv(64), caller))
 
 
-def _asking(waiting: dict[socket.socket, Caller]) -> list[socket.socket]:
+def _connections_with_request(callers: dict[socket.socket, Caller]) -> list[socket.socket]:
     """Return the connections on which a request has arrived. Close those whose caller has left."""
-    asking = []
-    for connection in select.select(waiting, [], [], 0)[0]:
+    with_request = []
+    readable, _, _ = select.select(callers, [], [], 0)
+    for connection in readable:
         with suppress(OSError):
             if connection.recv(1, socket.MSG_PEEK):
-                asking.append(connection)
+                with_request.append(connection)
                 continue
-        del waiting[connection]
+        del callers[connection]
         connection.close()
-    return asking
+    return with_request
 
 
-def _accept(server: socket.socket, waiting: dict[socket.socket, Caller]) -> None:
-    """Add new connections to `waiting`. If it is full, close the oldest connection of the busiest user."""
-    new: dict[socket.socket, int] = {}
+def _accept(server: socket.socket, callers: dict[socket.socket, Caller]) -> None:
+    """Add new connections to `callers`. If it is full, close the oldest connection of the busiest user."""
+    new_uids = _accept_queued(server)
+    old_uids = {connection: caller.uid for connection, caller in callers.items()}
+    for connection in _surplus_connections(old_uids | new_uids):
+        callers.pop(connection, None)
+        new_uids.pop(connection, None)
+        connection.close()
+    for connection in new_uids:
+        connection.settimeout(0)
+        callers[connection] = _caller(connection)
+
+
+def _accept_queued(server: socket.socket) -> dict[socket.socket, int]:
+    """Accept the connections that the kernel has queued, and return the caller's uid for each."""
+    uids: dict[socket.socket, int] = {}
     with suppress(OSError):
         # The kernel queues one more than it is asked to.
         for _ in range(_QUEUE + 1):
-            connection = server.accept()[0]
-            new[connection] = _credentials(connection)[1]
-    of_user: dict[int, list[socket.socket]] = {}
-    for connection, uid in ({it: caller.uid for it, caller in waiting.items()} | new).items():
-        of_user.setdefault(uid, []).append(connection)
-    for _ in range(len(waiting) + len(new) - _MOST_WAITING):
-        with of_user[max(of_user, key=lambda uid: (len(of_user[uid]), uid != 0))].pop(0) as oldest:
-            waiting.pop(oldest, None)
-            new.pop(oldest, None)
-    for connection in new:
-        connection.settimeout(0)
-        waiting[connection] = _caller(connection)
+            connection, _address = server.accept()
+            _pid, uid, _gid = _credentials(connection)
+            uids[connection] = uid
+    return uids
+
+
+def _surplus_connections(uids: dict[socket.socket, int]) -> Iterator[socket.socket]:
+    """Yield the oldest connection of the busiest user, until the rest fit. In a tie, root is spared."""
+    connections_by_uid: dict[int, list[socket.socket]] = {}
+    for connection, uid in uids.items():
+        connections_by_uid.setdefault(uid, []).append(connection)
+    for _ in range(len(uids) - _MOST_WAITING):
+        busiest_uid = max(connections_by_uid, key=lambda uid: (len(connections_by_uid[uid]), uid != 0))
+        yield connections_by_uid[busiest_uid].pop(0)
 
 
 def ask(path: Path, question: bytes, seconds: float = 20) -> bytes:
@@ -183,6 +215,9 @@ def _groups_in_proc(pid: int, uid: int) -> list[int]:
         lines = Path(f"/proc/{pid}/status").read_bytes().split(b"\n")
     except OSError:
         return []
-    fields = {name: values.split() for name, _, values in (line.partition(b":") for line in lines)}
+    fields = {}
+    for line in lines:
+        name, _, values = line.partition(b":")
+        fields[name] = values.split()
     is_same_user = set(fields.get(b"Uid", ())) == {b"%d" % uid}
     return list(map(int, fields.get(b"Groups", ()))) if is_same_user else []

@@ -1,7 +1,7 @@
 """Follows this host's memory, and keeps the pods' limits. `core.agent.resources.memory` has the rules."""
 
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
@@ -22,6 +22,8 @@ from fivespot.core.errors import FivespotError
 from fivespot.core.protocol.heartbeat import Heartbeat
 
 _ARCSTATS: Final = "spl/kstat/zfs/arcstats"
+_HOST: Final = ""
+"""Stands for the whole host where the path of a group is expected."""
 
 
 class MemoryLimits:
@@ -66,7 +68,7 @@ class MemoryLimits:
         self._owners = {group: party for group, party in groups.items() if party is Party.OWNER}
         self._bans = SwapBans(self._groups, state)
         self._rooms: dict[str, Room] = {}
-        """The last reading of each limited group, by its path. The key "" is the host."""
+        """The last reading of each limited group, by its path, and of `_HOST`."""
         self._exceeded: dict[Setting, int] = {}
         self.words = ""
         """What the heartbeat should say."""
@@ -92,27 +94,31 @@ class MemoryLimits:
         Raises:
             FivespotError: a value is refused, or a group of pods has no limit.
         """
-        own = read_own_pods(self._own_pods)
-        tops = self._limits(self._shortages)
-        wanted: dict[Setting, int] = {}
-        self._rooms, self.pause = {}, float("inf")
+        own_pods = read_own_pods(self._own_pods)
+        current_limits = self._read_limits(self._shortages)
+        wanted_limits: dict[Setting, int] = {}
+        self._rooms = {}
+        self.pause = float("inf")
         swaps = kernel_text(f"{self._proc}/swaps")
         self._zram = [f"{self._block}/{name}/mm_stat" for name in memory.zram_swaps(swaps)]
-        banned: dict[str, Party] = {}
+        banned_from_swap: dict[str, Party] = {}
         for group in self._shortages:
-            if self._setting(group) not in tops or (own.closed and not self._has_borrower(group, own)):
+            setting = self._limit_setting(group)
+            if setting not in current_limits or not self._needs_limit(group, own_pods):
                 self._shortages[group] = Shortage()
                 continue
-            limits, bans = self._follow(group, own, tops[self._setting(group)])
-            wanted |= limits
-            if self._rooms[""].has_swap:
-                banned |= {it.group: Party.PODS for it in limits if it.group != group}
-                banned |= self._owners if bans and self._groups.runs(group) else {}
+            limits, bans_owner_swap = self._plan_group(group, own_pods, current_limits[setting])
+            wanted_limits |= limits
+            if self._rooms[_HOST].has_swap:
+                limited_pods = [limited.group for limited in limits if limited.group != group]
+                banned_from_swap |= dict.fromkeys(limited_pods, Party.PODS)
+                if bans_owner_swap and self._groups.runs(group):
+                    banned_from_swap |= self._owners
         # The agent comes first: the controller has to mark a pod before its Job counts it as failed.
-        self._report()
+        self._report_shortage()
         try:
-            written = self._change(banned, wanted)
-            self._require_controller(tops)
+            written = self._apply_bans_and_limits(banned_from_swap, wanted_limits)
+            self._require_controller(current_limits)
         except FivespotError:
             set_flag_file(self._state / NO_LIMIT, on=True)
             raise
@@ -126,9 +132,9 @@ class MemoryLimits:
         """
         set_flag_file(self._state / NO_LIMIT, on=False)
         write_state(self._state / SHORTAGE, None)
-        return self._change({}, {})
+        return self._apply_bans_and_limits({}, {})
 
-    def _change(self, banned: Mapping[str, Party], wanted: dict[Setting, int]) -> Values:
+    def _apply_bans_and_limits(self, banned: Mapping[str, Party], wanted: dict[Setting, int]) -> Values:
         """Apply the swap bans and then the memory limits, and return the written values.
 
         `banned` has the control groups to keep out of swap, and `wanted` the limits in bytes. All other
@@ -138,32 +144,36 @@ class MemoryLimits:
         try:
             bans = self._bans.hold(banned)
         finally:
-            limits = self._apply(wanted)
+            limits = self._apply_limits(wanted)
         return {**bans, **limits}
 
-    def _follow(self, group: str, own: OwnPods, current: int | None) -> tuple[dict[Setting, int], bool]:
+    def _plan_group(self, group: str, own: OwnPods, current: int | None) -> tuple[dict[Setting, int], bool]:
         """Return the memory limits for a cgroup of all pods and for single pods, and whether to ban swap.
 
         Single pods get a limit only if they must free memory for the owner; the Node's `own` pods come last.
         `current` is the group's present limit. The ban is that for the owner's programs. This also updates
         the group's shortage, and `pause`.
         """
-        before = self._shortages[group]
-        sizes = {}
-        pods_in = {}
-        room, pods = self._measure(group)
-        if is_tight(room, pods, before):
-            pods_in = self._groups.pods_in(group)
-            sizes = {uid: self._groups.freed_by_end(each) for uid, each in pods_in.items()}
+        last_shortage = self._shortages[group]
+        freeable_bytes = {}
+        group_by_uid = {}
+        room, usage = self._measure(group)
+        if is_tight(room, usage, last_shortage):
+            group_by_uid = self._groups.pods_in(group)
+            freeable_bytes = {
+                uid: self._groups.freed_by_end(pod_group) for uid, pod_group in group_by_uid.items()
+            }
             # If a pod has ended since the first reading, another one would end for its memory.
-            room, pods = self._measure(group)
+            room, usage = self._measure(group)
         now = time.monotonic()
-        cuts, self._shortages[group] = give_way(room, pods, sizes, own.uids, before, now)
-        self._recent[group] = self._recent[group].after(pods, now)
-        self.pause = min(self.pause, memory.pause(room, pods))
-        limits = {self._setting(pods_in[uid]): limit for uid, limit in cuts.items()}
-        limits[self._setting(group)] = memory.pods_limit(room, pods, current, self._recent[group].peak)
-        return limits, memory.bans_swap(room, pods)
+        limit_by_uid, self._shortages[group] = give_way(
+            room, usage, freeable_bytes, own.uids, last_shortage, now
+        )
+        self._recent[group] = self._recent[group].after(usage, now)
+        self.pause = min(self.pause, memory.pause(room, usage))
+        limits = {self._limit_setting(group_by_uid[uid]): limit for uid, limit in limit_by_uid.items()}
+        limits[self._limit_setting(group)] = memory.pods_limit(room, usage, current, self._recent[group].peak)
+        return limits, memory.bans_swap(room, usage)
 
     def _measure(self, group: str) -> tuple[Room, MemoryUsage]:
         """Measure the memory that a cgroup of pods shares with other programs, and the pods' own usage.
@@ -171,87 +181,101 @@ class MemoryLimits:
         The candidates are the host, and each parent group that has a limit. The candidate with the least to
         spare is returned. All readings are kept for `is_outdated`.
         """
-        before = self._groups.usage(group)
-        rooms = {"": self._room("")}
-        parent = group
-        while parent := parent.rpartition("/")[0]:
+        usage_before = self._groups.usage(group)
+        rooms = {_HOST: self._room(_HOST)}
+        for parent in _parent_groups(group):
             size = parse_weight(self._groups.read(parent, self._groups.limit_file))
-            if size is not None and size < rooms[""].size:
+            if size is not None and size < rooms[_HOST].size:
                 rooms[parent] = self._room(parent, size)
         self._rooms |= rooms
         # Pods may grow or end between the readings. Their memory must not count as the owner's.
-        pods = max(before, self._groups.usage(group), key=lambda usage: usage.held)
+        pods = max(usage_before, self._groups.usage(group), key=lambda usage: usage.held)
         return min(rooms.values(), key=lambda room: room.spare(pods)), pods
 
     def _room(self, group: str, size: int = 0) -> Room:
-        """Return size and usage of a cgroup whose memory limit is `size`; of the host if `group` is empty."""
-        if group:
+        """Return size and usage of a cgroup whose memory limit is `size`, or those of `_HOST`."""
+        if group != _HOST:
             return Room(size, self._groups.usage(group))
         meminfo = kernel_text(f"{self._proc}/meminfo")
         arcstats = kernel_text(f"{self._proc}/{_ARCSTATS}")
         return memory.host_room(meminfo, arcstats, map(kernel_text, self._zram))
 
-    def _has_borrower(self, group: str, own: OwnPods) -> bool:
-        """Whether a pod runs in this cgroup that borrows the host, and is not one of the Node's own pods."""
+    def _needs_limit(self, group: str, own: OwnPods) -> bool:
+        """Whether the Node is open, or a pod other than the Node's own still runs in this cgroup."""
+        if not own.closed:
+            return True
         pods = self._groups.pods_in(group)
-        return any(uid not in own.uids and self._groups.runs(each) for uid, each in pods.items())
+        return any(uid not in own.uids and self._groups.runs(pod_group) for uid, pod_group in pods.items())
 
-    def _report(self) -> None:
+    def _report_shortage(self) -> None:
         """Tell the agent through a file whether memory is short, and which pods have to end.
 
         The agent copies these words into its heartbeat. With nothing to report, the file is deleted.
         """
-        every = self._shortages.values()
-        named = frozenset([uid for it in every for uid in it.named])
-        words = Heartbeat(memory_short=any(it.needed for it in every), pods_to_end=named).words
+        pods_to_end: set[str] = set()
+        for shortage in self._shortages.values():
+            pods_to_end.update(shortage.named)
+        is_short = any(shortage.needed for shortage in self._shortages.values())
+        words = Heartbeat(memory_short=is_short, pods_to_end=frozenset(pods_to_end)).words
         if not words:
             write_state(self._state / SHORTAGE, None)
         elif words != self.words:
             write_state(self._state / SHORTAGE, words.encode())
         self.words = words
 
-    def _apply(self, wanted: dict[Setting, int]) -> Values:
+    def _apply_limits(self, wanted: dict[Setting, int]) -> Values:
         """Write the wanted limits, restore the others, and return those that have changed.
 
         A limit that its cgroup still exceeds is written again, and `pause` is shortened so that the next try
         comes soon. Such a repeated write does not count as a change.
         """
-        current = self._limits(setting.group for setting in (*wanted, *self._originals.values))
+        current = self._read_limits(setting.group for setting in (*wanted, *self._originals.values))
         planned = memory.limit_changes(current, self._originals.values, wanted)
         # A group of cgroup v2 has its limit at once, but needs further writes until it fits.
-        again = {it: wanted[it] for it in self._exceeded if it in wanted and it in planned.originals}
-        before = self._exceeded
+        retries = {
+            exceeded: wanted[exceeded]
+            for exceeded in self._exceeded
+            if exceeded in wanted and exceeded in planned.originals
+        }
+        exceeded_before = self._exceeded
         self._exceeded = {}
         written = self._originals.apply(
-            attrs.evolve(planned, writes={**again, **planned.writes}), self._write
+            attrs.evolve(planned, writes={**retries, **planned.writes}), self._write_limit
         )
         if self._exceeded:
             self.pause = memory.SHORTEST_PAUSE
-        return {setting: limit for setting, limit in written.items() if before.get(setting, -1) != limit}
+        return {
+            setting: limit
+            for setting, limit in written.items()
+            if (setting, limit) not in exceeded_before.items()
+        }
 
-    def _write(self, setting: Setting, limit: int | None) -> None:
+    def _write_limit(self, setting: Setting, limit: int | None) -> None:
         """Set a cgroup's memory limit; None lifts it. If the group still exceeds it, note it for a retry."""
         self._groups.set_limit(setting.group, limit)
         if limit is not None and self._groups.exceeds(setting.group, limit):
             self._exceeded[setting] = limit
 
-    def _require_controller(self, tops: Values) -> None:
-        """Raise FivespotError if a group of pods exists, but lacks the cgroup memory controller.
-
-        `tops` has the memory limits that could be read of the groups that contain all pods.
-        """
-        for setting in map(self._setting, self._shortages):
-            if setting not in tops and (self._cpu / setting.group).is_dir():
+    def _require_controller(self, readable_limits: Values) -> None:
+        """Raise FivespotError if a group of pods exists, but lacks the cgroup memory controller."""
+        for setting in map(self._limit_setting, self._shortages):
+            if setting not in readable_limits and (self._cpu / setting.group).is_dir():
                 raise FivespotError(
                     f"the control group {setting.group} has no {setting.name}, so the memory of the pods is "
                     "not limited; enable the memory controller for it"
                 )
 
-    def _setting(self, group: str) -> Setting:
+    def _limit_setting(self, group: str) -> Setting:
         """Return the key that names the file with the memory limit of a cgroup of pods."""
         return Setting(Party.PODS, group, self._groups.limit_file)
 
-    def _limits(self, groups: Iterable[str]) -> Values:
+    def _read_limits(self, groups: Iterable[str]) -> Values:
         """Read the memory limit of each cgroup that has the file for it. None means no limit."""
         texts = {group: self._groups.read(group, self._groups.limit_file) for group in dict.fromkeys(groups)}
-        return {self._setting(group): parse_weight(text) for group, text in texts.items() if text}
+        return {self._limit_setting(group): parse_weight(text) for group, text in texts.items() if text}
+
+
+def _parent_groups(group: str) -> Iterator[str]:
+    """Yield the paths of the cgroups above this one, the nearest first, without the top."""
+    while group := group.rpartition("/")[0]:
+        yield group

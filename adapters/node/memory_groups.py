@@ -21,8 +21,8 @@ _PROBE: Final = 24 * MIB
 """More than `limit_above` leaves free, also if the group shrinks meanwhile."""
 _TURN: Final = 0.06
 """Seconds of processor time for the child that allocates `_PROBE`, and then for the pod that ends."""
-_FIRST_SLICE: Final = 0.01
-_LAST_SLICE: Final = 0.32
+_MIN_WRITE_SECONDS: Final = 0.01
+_MAX_WRITE_SECONDS: Final = 0.32
 """Seconds for one write of memory.max."""
 
 
@@ -32,12 +32,12 @@ class MemoryGroups:
     def __init__(self, mount: Path) -> None:
         """Find the memory controller below the cgroup `mount`, for cgroup v1 or v2.
 
-        `_slice` is the seconds that the next write of a limit below the usage may take in v2.
+        `_write_seconds` is the seconds that the next write of a limit below the usage may take in v2.
         """
         self.is_v2 = (mount / "cgroup.controllers").exists()
         self.top = mount if self.is_v2 else mount / "memory"
         self.limit_file = "memory.max" if self.is_v2 else "memory.limit_in_bytes"
-        self._slice = _FIRST_SLICE
+        self._write_seconds = _MIN_WRITE_SECONDS
 
     def read(self, group: str, name: str) -> str:
         """Return the text of a file; empty if there is none."""
@@ -46,7 +46,7 @@ class MemoryGroups:
     def usage(self, group: str) -> MemoryUsage:
         """Return the memory of a group, and of those in it."""
         in_swap = int(self.read(group, "memory.swap.current") or 0) if self.is_v2 else 0
-        return memory.group_usage(self._charged(group), self.read(group, "memory.stat"), in_swap)
+        return memory.group_usage(self._charged_bytes(group), self.read(group, "memory.stat"), in_swap)
 
     def freed_by_end(self, group: str) -> int:
         """Return the bytes that ending the pod in this group would free.
@@ -54,7 +54,9 @@ class MemoryGroups:
         Its tmpfs does not count once its last process has ended: only the pod's deletion frees that.
         """
         usage = self.usage(group)
-        return usage.held if not usage.shared or self.runs(group) else max(usage.held - usage.shared, 0)
+        if usage.shared and not self.runs(group):
+            return max(usage.held - usage.shared, 0)
+        return usage.held
 
     def has_limit(self, group: str) -> bool:
         """Whether a group has a hard limit or a `memory.high`, at which the kernel reclaims its memory."""
@@ -71,11 +73,14 @@ class MemoryGroups:
 
     def pods_in(self, group: str) -> dict[str, str]:
         """Return the group of each pod, by its uid."""
-        found: dict[str, str] = {}
-        for inner in self.groups_in(group):
-            name = inner.rpartition("/")[2]
-            found |= self.pods_in(inner) if has_pod_groups(name) else {uid_of_group(name): inner}
-        return found
+        group_by_uid: dict[str, str] = {}
+        for child in self.groups_in(group):
+            name = child.rpartition("/")[2]
+            if has_pod_groups(name):
+                group_by_uid |= self.pods_in(child)
+            else:
+                group_by_uid[uid_of_group(name)] = child
+        return group_by_uid
 
     def runs(self, group: str) -> bool:
         """Whether a process runs in a group, or below it."""
@@ -83,7 +88,7 @@ class MemoryGroups:
 
     def exceeds(self, group: str, limit: int) -> bool:
         """Whether a group uses more memory than `limit`, and still has a process that could be killed."""
-        return self._charged(group) > limit and self.runs(group)
+        return self._charged_bytes(group) > limit and self.runs(group)
 
     def set_limit(self, group: str, limit: int | None) -> None:
         """Set a cgroup's memory limit in bytes; None lifts it. If the group still `exceeds` it, call again.
@@ -92,22 +97,22 @@ class MemoryGroups:
         """
         file = self.top / group / self.limit_file
         try:
-            if limit is None or self._charged(group) <= limit:
+            if limit is None or self._charged_bytes(group) <= limit:
                 file.write_text("max" if limit is None else str(limit))
             elif self.is_v2:
-                self._press_v2(group, file, limit)
+                self._force_limit_v2(group, file, limit)
             else:
-                self._press_v1(group, file, limit)
+                self._force_limit_v1(group, file, limit)
         except OSError as error:
             # The group is still too large for cgroup v1, or its pod has gone.
             if error.errno not in {errno.EBUSY, errno.ENOENT, errno.ENODEV}:
                 raise
 
-    def _charged(self, group: str) -> int:
+    def _charged_bytes(self, group: str) -> int:
         """Return the bytes that the kernel counts against a cgroup's limit, including page cache."""
         return int(self.read(group, "memory.current" if self.is_v2 else "memory.usage_in_bytes") or 0)
 
-    def _press_v2(self, group: str, file: Path, limit: int) -> None:
+    def _force_limit_v2(self, group: str, file: Path, limit: int) -> None:
         """Write a limit below the group's usage in cgroup v2, and interrupt the write after a short time.
 
         The write drops cache, kills a process, and then spins on the core that this process needs to exit. A
@@ -115,18 +120,23 @@ class MemoryGroups:
         twice as long. A timer of processor time would not do: the kernel may send its signal only after the
         write.
         """
-        tries = memory.number(self.read(group, "memory.events"), "oom ")
+        oom_events_before = self._oom_events(group)
         signal.signal(signal.SIGALRM, lambda *_: None)
-        signal.setitimer(signal.ITIMER_REAL, self._slice)
+        signal.setitimer(signal.ITIMER_REAL, self._write_seconds)
         try:
             file.write_text(str(limit))
         finally:
             signal.setitimer(signal.ITIMER_REAL, 0)
-        ends = memory.number(self.read(group, "memory.events"), "oom ") > tries
-        done = ends or self._charged(group) <= limit
-        self._slice = _FIRST_SLICE if done else min(2 * self._slice, _LAST_SLICE)
+        has_reached_oom = self._oom_events(group) > oom_events_before
+        if has_reached_oom or self._charged_bytes(group) <= limit:
+            self._write_seconds = _MIN_WRITE_SECONDS
+        else:
+            self._write_seconds = min(2 * self._write_seconds, _MAX_WRITE_SECONDS)
 
-    def _press_v1(self, group: str, file: Path, limit: int) -> None:
+    def _oom_events(self, group: str) -> int:
+        return memory.number(self.read(group, "memory.events"), "oom ")
+
+    def _force_limit_v1(self, group: str, file: Path, limit: int) -> None:
         """Write a limit below the group's usage in cgroup v1, and provoke an OOM kill if that is refused.
 
         The write itself only drops cache. The kernel kills a process only when the group needs memory at its
@@ -137,7 +147,7 @@ class MemoryGroups:
         except OSError as error:
             if error.errno != errno.EBUSY:
                 raise
-            lowest = memory.limit_above(self._charged(group))
+            lowest = memory.limit_above(self._charged_bytes(group))
             if lowest < int(kernel_text(file) or 0):
                 file.write_text(str(lowest))
             if self.usage(group).held > limit and self.runs(group):
@@ -150,8 +160,10 @@ def _allocate_in(group: Path) -> None:
 
     The kernel spares the child itself, because of the OOMScoreAdjust in our unit.
     """
-    if child := os.fork():
-        if os.waitpid(child, 0)[1]:
+    child_pid = os.fork()
+    if child_pid != 0:
+        _pid, wait_status = os.waitpid(child_pid, 0)
+        if wait_status != 0:
             time.sleep(_TURN)
         return
     try:

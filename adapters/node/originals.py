@@ -42,15 +42,16 @@ class Originals:
     def _parse(self, content: bytes) -> Values:
         """Parse the file. If it is damaged, log that, and return the rows that are still valid."""
         with suppress(*WRONG_CONTENT):
-            return dict(map(self._row, typed(json.loads(content), list)))
+            return dict(map(self._parse_row, typed(json.loads(content), list)))
         DAMAGE.report(self._file, "its content is invalid", _LOSS)
         values: dict[Setting, int | None] = {}
         for row in _ROW.findall(content):
             with suppress(*WRONG_CONTENT):
-                values.update([self._row(json.loads(row))])
+                setting, value = self._parse_row(json.loads(row))
+                values[setting] = value
         return values
 
-    def _row(self, row: object) -> tuple[Setting, int | None]:
+    def _parse_row(self, row: object) -> tuple[Setting, int | None]:
         """Return the setting and the value in one row. Raise ValueError for an unsafe or unknown setting."""
         party, group, name, value = typed(row, list)
         setting = Setting(Party(party), typed(group, str), typed(name, str))

@@ -21,9 +21,9 @@ class Polling:
         """Prepare to find started programs by reading all of /proc every `interval` seconds."""
         self._procfs = procfs
         self._interval = interval
-        self._next = time.monotonic()
-        self._seen: dict[int, object] = {}
-        self._changed: list[int] = []
+        self._next_scan_at = time.monotonic()
+        self._fingerprints: dict[int, object] = {}
+        self._changed_pids: list[int] = []
 
     def wait(self, timeout: float) -> int | None:
         """Return the pid of a process that is new or has a new command line; None after `timeout` seconds.
@@ -31,18 +31,23 @@ class Polling:
         It scans /proc at each interval, and returns the changed pids one at a call.
         """
         deadline = time.monotonic() + timeout
-        while not self._changed:
+        while not self._changed_pids:
             now = time.monotonic()
-            if now < self._next:
+            if now < self._next_scan_at:
                 if now >= deadline:
                     return None
-                time.sleep(min(self._next, deadline) - now)
+                time.sleep(min(self._next_scan_at, deadline) - now)
                 continue
-            self._next = now + self._interval
-            before = self._seen
-            self._seen = self._procfs.fingerprints()
-            self._changed = [pid for pid, seen in self._seen.items() if before.get(pid) != seen]
-        return self._changed.pop()
+            self._next_scan_at = now + self._interval
+            self._scan()
+        return self._changed_pids.pop()
+
+    def _scan(self) -> None:
+        previous = self._fingerprints
+        self._fingerprints = self._procfs.fingerprints()
+        self._changed_pids = [
+            pid for pid, current in self._fingerprints.items() if previous.get(pid) != current
+        ]
 
     def close(self) -> None:
         """Do nothing: this detector keeps nothing open between two readings."""

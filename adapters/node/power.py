@@ -31,10 +31,8 @@ def has_monitor(devices: Path = DEVICES) -> bool:
     With such a monitor, closing the lid may not suspend the host.
     """
     for connector in devices.glob("drm/card*-*"):
+        plug = connector.name.split("-")[1]
         with suppress(OSError):
-            if (
-                connector.name.split("-")[1] in _PLUGS
-                and (connector / "status").read_bytes() == b"connected\n"
-            ):
+            if plug in _PLUGS and (connector / "status").read_bytes() == b"connected\n":
                 return True
     return False

@@ -68,7 +68,7 @@ class ProcConnector:
     def wait(self, timeout: float) -> int | None:
         """Return the pid of the next process that executes a program; None after `timeout` seconds."""
         deadline = time.monotonic() + timeout
-        while (event := self._next(deadline)) is not None:
+        while (event := self._next_event(deadline)) is not None:
             if isinstance(event, Exec):
                 return event.pid
         return None
@@ -79,7 +79,7 @@ class ProcConnector:
         with contextlib.closing(self._socket), contextlib.suppress(OSError):
             self._socket.send(subscription(0, listen=False))
 
-    def _next(self, deadline: float) -> Event | None:
+    def _next_event(self, deadline: float) -> Event | None:
         """Return the next event; None if the buffer is empty until the deadline.
 
         Raise EventsLost if the socket's buffer has overflowed. The caller must then read all processes.
@@ -95,13 +95,13 @@ class ProcConnector:
             except OSError as error:
                 if error.errno != errno.ENOBUFS:
                     raise
-                self._empty()
+                self._discard_buffer()
                 raise EventsLost from None
             else:
                 if event is not None:
                     return event
 
-    def _empty(self) -> None:
+    def _discard_buffer(self) -> None:
         """Discard what is in the buffer: the kernel reports the next loss only after the buffer was empty."""
         while True:
             try:
@@ -132,7 +132,7 @@ class ProcConnector:
                 "the process connector exists only in the network namespace of the host; in a pod, "
                 "set hostNetwork: true"
             ) from None
-        answer = self._await(lambda event: isinstance(event, Ack) and event.number == number + 1)
+        answer = self._await_event(lambda event: isinstance(event, Ack) and event.number == number + 1)
         if not isinstance(answer, Ack):
             raise DetectorUnavailable(
                 "the kernel does not confirm the subscription: it has no process connector "
@@ -153,25 +153,23 @@ class ProcConnector:
         comm = Path("/proc/self/comm")
         # The kernel adds a line feed when the file is read, but does not remove one when it is written.
         comm.write_bytes(comm.read_bytes().removesuffix(b"\n"))
-        if not self._await(lambda event: isinstance(event, Renamed) and event.pid == own_pid):
+        if not self._await_event(lambda event: isinstance(event, Renamed) and event.pid == own_pid):
             raise DetectorUnavailable(
                 "the kernel's events have other pids than the proc file system that the agent reads; "
                 "name the one of the host with --proc-root"
             )
 
-    def _await(self, is_awaited: Callable[[Event], bool]) -> Event | None:
+    def _await_event(self, is_awaited: Callable[[Event], bool]) -> Event | None:
         """Skip events until one satisfies `is_awaited`, and return it; None if none comes in time.
 
         Only the tests at the start use this, so the skipped events do not matter.
         """
         deadline = time.monotonic() + _SELF_TEST
-        event: Event | None = None
-        while event is None or not is_awaited(event):
+        while True:
             with contextlib.suppress(EventsLost):  # every process is read after this test
-                event = self._next(deadline)
-                if event is None:
-                    break
-        return event
+                event = self._next_event(deadline)
+                if event is None or is_awaited(event):
+                    return event
 
 
 def open_netlink(own_pid: int) -> ProcConnector:

@@ -34,7 +34,7 @@ LIMIT_ANNOUNCED: Final = 52
 _CHUNK: Final = 16 * 1024
 _EXHAUSTED: Final = frozenset({errno.EMFILE, errno.ENFILE, errno.ENOMEM})
 """Errors of the agent itself. If they counted as processes that have ended, the agent would match nothing."""
-_OLD: Final[dict[str, frozenset[int]]] = {}
+_OLD_PIDS: Final[dict[str, frozenset[int]]] = {}
 """The pids of each proc file system when LIMIT_OLD was reached."""
 
 
@@ -52,9 +52,11 @@ class ProcessFiles:
     def content(self, name: str) -> bytes | None:
         """Return a file that needs no lock of the process; None if it cannot be read."""
         try:
-            return _read(os.open(self._path(name), os.O_RDONLY | os.O_CLOEXEC, dir_fd=self.folder))
+            return _read_and_close(
+                os.open(self._path_to_open(name), os.O_RDONLY | os.O_CLOEXEC, dir_fd=self.folder)
+            )
         except OSError as error:
-            _refuse_exhaustion(error)
+            _reraise_if_exhausted(error)
             return None
 
     def stat(self) -> Stat | None:
@@ -63,7 +65,7 @@ class ProcessFiles:
         The read can wait for the end of an exec. Raise Hangs if it already hangs in another thread, or if too
         many reads wait.
         """
-        return parse_stat(guarded(self._name("stat"), lambda: self.content("stat")) or b"")
+        return parse_stat(guarded(self._full_path("stat"), lambda: self.content("stat")) or b"")
 
     def stat_or_none(self) -> Stat | None:
         """Return the fields of `stat`; None if the process has ended, or if the read hangs.
@@ -78,10 +80,12 @@ class ProcessFiles:
     def exe(self) -> bytes | None:
         """Return the executable's path; None for a kernel thread, a zombie, a hang, or lack of rights."""
         try:
-            path = os.fsencode(self._path("exe"))
-            return guarded(self._name("exe"), lambda: os.readlink(path, dir_fd=self.folder), self._program)
+            path = os.fsencode(self._path_to_open("exe"))
+            return guarded(
+                self._full_path("exe"), lambda: os.readlink(path, dir_fd=self.folder), self._program_identity
+            )
         except OSError as error:
-            _refuse_exhaustion(error)
+            _reraise_if_exhausted(error)
             return None
         except Hangs:
             return None
@@ -93,50 +97,64 @@ class ProcessFiles:
         `announced` says that the kernel has just reported the exec. Such a process hardly ever hangs, so it
         is read even while more reads wait.
         """
-        limit = LIMIT_ANNOUNCED if announced else self._limit()
-        return guarded(self._name(name), lambda: self.content(name), self._program, limit)
+        limit = LIMIT_ANNOUNCED if announced else self._memory_read_limit()
+        return guarded(self._full_path(name), lambda: self.content(name), self._program_identity, limit)
 
     def threads(self) -> list[int]:
         """Return the numbers of its threads."""
         try:
-            return list_pids(self._name("task"))
+            return list_pids(self._full_path("task"))
         except OSError as error:
-            _refuse_exhaustion(error)
+            _reraise_if_exhausted(error)
             return []
 
-    def _limit(self) -> int:
+    def _memory_read_limit(self) -> int:
         """Return the number of waiting reads at which no read of this process's memory begins any more.
 
         Each read that hangs occupies one of a limited number of threads. So as more reads wait, blocked
         processes are given up first, then those that already ran when LIMIT_OLD was reached. The last threads
         stay free for programs that the owner starts now.
         """
-        count = waiting()
-        if count < LIMIT_OLD:
-            _OLD.pop(self.root, None)
-        elif self.pid in (_OLD.get(self.root) or _OLD.setdefault(self.root, frozenset(list_pids(self.root)))):
+        waiting_reads = waiting()
+        if waiting_reads < LIMIT_OLD:
+            _OLD_PIDS.pop(self.root, None)
+        elif self.pid in self._old_pids():
             return LIMIT_OLD
-        return LIMIT_BLOCKED if count >= LIMIT_BLOCKED and self._is_blocked() else LIMIT_NEW
+        if waiting_reads >= LIMIT_BLOCKED and self._is_blocked():
+            return LIMIT_BLOCKED
+        return LIMIT_NEW
+
+    def _old_pids(self) -> frozenset[int]:
+        """Return the pids that existed when LIMIT_OLD was reached. The first call after that lists them."""
+        if pids := _OLD_PIDS.get(self.root):
+            return pids
+        return _OLD_PIDS.setdefault(self.root, frozenset(list_pids(self.root)))
 
     def _is_blocked(self) -> bool:
         """Whether a thread of the process is in uninterruptible sleep, and so may hold its memory lock."""
         stat = self.stat()
-        if stat is None or stat.state == "D" or stat.threads <= 1:
-            return stat is not None and stat.state == "D"
-        others = (ProcessFiles(self._name("task"), thread).stat() for thread in self.threads())
+        if stat is None:
+            return False
+        if stat.state == "D":
+            return True
+        if stat.threads <= 1:
+            return False
+        others = (ProcessFiles(self._full_path("task"), thread).stat() for thread in self.threads())
         return any(other is not None and other.state == "D" for other in others)
 
-    def _program(self) -> tuple[int, bytes] | bool:
+    def _program_identity(self) -> tuple[int, bytes] | bool:
         """Return the start time and name, which change when the pid is reused or the program changes."""
         stat = self.stat()
-        return stat is not None and (stat.started, stat.comm)
+        if stat is None:
+            return False  # not None, which `guarded` takes for "not asked yet"
+        return stat.started, stat.comm
 
-    def _name(self, name: str) -> str:
+    def _full_path(self, name: str) -> str:
         return f"{self.root}/{self.pid}/{name}"
 
-    def _path(self, name: str) -> str:
+    def _path_to_open(self, name: str) -> str:
         """Return the path for opening a file: relative to the descriptor `folder` if there is one."""
-        return self._name(name) if self.folder is None else name
+        return self._full_path(name) if self.folder is None else name
 
 
 @contextlib.contextmanager
@@ -145,7 +163,7 @@ def opened(root: str, pid: int) -> Iterator[ProcessFiles | None]:
     try:
         folder = os.open(f"{root}/{pid}", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
     except OSError as error:
-        _refuse_exhaustion(error)
+        _reraise_if_exhausted(error)
         yield None
         return
     try:
@@ -159,21 +177,24 @@ def list_pids(folder: str) -> list[int]:
     return sorted([int(name) for name in os.listdir(folder) if name.isascii() and name.isdigit()])  # noqa: PTH208
 
 
-def _read(descriptor: int) -> bytes:
+def _read_and_close(descriptor: int) -> bytes:
     """Read at most MAX_CMDLINE bytes from a descriptor, and close it.
 
     proc returns large files in pieces, and a short piece may not be the last one.
     """
     try:
         data = b""
-        while (room := MAX_CMDLINE - len(data)) and (piece := os.read(descriptor, min(_CHUNK, room))):
+        while len(data) < MAX_CMDLINE:
+            piece = os.read(descriptor, min(_CHUNK, MAX_CMDLINE - len(data)))
+            if not piece:
+                break
             data += piece
         return data
     finally:
         os.close(descriptor)
 
 
-def _refuse_exhaustion(error: OSError) -> None:
+def _reraise_if_exhausted(error: OSError) -> None:
     """Raise the error again if the agent itself has run out of descriptors or memory.
 
     Callers take other errors for a process that has ended. With these errors, the agent would then match

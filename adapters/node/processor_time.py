@@ -26,51 +26,58 @@ def processor_times(patterns: str, mount: Path = MOUNT) -> dict[str, float]:
     Raises:
         FivespotError: neither a group nor its parent exists, or a group has no counter.
     """
-    found: dict[Path, float] = {}
-    named = [pattern for it in patterns.split(",") if (pattern := it.strip("/ "))]
-    for pattern in named:
-        times = _counted(mount, pattern)
-        if not times and _groups(mount / "systemd", pattern):
+    seconds: dict[Path, float] = {}
+    stripped = (pattern.strip("/ ") for pattern in patterns.split(","))
+    group_patterns = [pattern for pattern in stripped if pattern]
+    for pattern in group_patterns:
+        times = _seconds_by_group(mount, pattern)
+        if not times and _matching_groups(mount / "systemd", pattern):
             raise FivespotError(
                 f"the kernel counts no processor time for {pattern}; "
                 f"run `systemctl set-property {Path(pattern).name} CPUAccounting=yes`"
             )
-        found |= times
+        seconds |= times
     # The group of a login or a container exists only while it is used.
-    parents = (parent for it in named if (parent := it.rpartition("/")[0]))
-    if not (found or any(_counted(mount, it) for it in parents)):
+    if not seconds and not any(_has_counted_parent(mount, pattern) for pattern in group_patterns):
         raise FivespotError(
             f"there is no control group {patterns} in {mount}; correct --load-cgroups, "
             "or install the agent as a service: a pod does not see the groups of its host"
         )
-    return {str(group): it for group, it in found.items() if found.keys().isdisjoint(group.parents)}
+    outermost = [group for group in seconds if seconds.keys().isdisjoint(group.parents)]
+    return {str(group): seconds[group] for group in outermost}
 
 
-def _counted(mount: Path, pattern: str) -> dict[Path, float]:
+def _has_counted_parent(mount: Path, pattern: str) -> bool:
+    parent = pattern.rpartition("/")[0]
+    return bool(parent and _seconds_by_group(mount, parent))
+
+
+def _seconds_by_group(mount: Path, pattern: str) -> dict[Path, float]:
     """Return the processor seconds of the matching groups, from the first hierarchy that counts them."""
-    each = (_times(mount / top, pattern, name, before, units) for top, name, before, units in _COUNTERS)
-    return next(filter(None, each), {})
+    for hierarchy, file_name, line_prefix, units_per_second in _COUNTERS:
+        if seconds := _read_counters(mount / hierarchy, pattern, file_name, line_prefix, units_per_second):
+            return seconds
+    return {}
 
 
-def _times(top: Path, pattern: str, name: str, before: str, units: float) -> dict[Path, float]:
-    """Return the processor seconds of each cgroup below `top` that matches a glob pattern.
-
-    The counter is in the group's file `name`, on the line that begins with `before`. It has `units` per
-    second.
-    """
-    found = {}
-    for group in _groups(top, pattern):
+def _read_counters(
+    top: Path, pattern: str, file_name: str, line_prefix: str, units_per_second: float
+) -> dict[Path, float]:
+    """Return the processor seconds of each cgroup below `top` that matches a glob pattern."""
+    seconds = {}
+    for group in _matching_groups(top, pattern):
         # A group may end while it is read.
         with suppress(OSError, ValueError, StopIteration):
-            line = next(it for it in (top / group / name).read_text().splitlines() if it.startswith(before))
-            found[group] = int(line.removeprefix(before)) / units
-    return found
+            lines = (top / group / file_name).read_text().splitlines()
+            counter = next(line for line in lines if line.startswith(line_prefix))
+            seconds[group] = int(counter.removeprefix(line_prefix)) / units_per_second
+    return seconds
 
 
-def _groups(top: Path, pattern: str) -> list[Path]:
+def _matching_groups(top: Path, pattern: str) -> list[Path]:
     """Return the groups below `top` that match a glob pattern, except those of pods."""
     try:
-        groups = [it.relative_to(top) for it in top.glob(pattern)]
+        groups = [path.relative_to(top) for path in top.glob(pattern)]
     except (OSError, ValueError, LookupError):
         return []
-    return [it for it in groups if not any(part.startswith(("kubepods", "..")) for part in it.parts)]
+    return [path for path in groups if not any(part.startswith(("kubepods", "..")) for part in path.parts)]

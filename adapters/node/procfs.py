@@ -28,7 +28,7 @@ from fivespot.core.agent.matching.programs import undeleted
 
 _MAX_GENERATIONS = 64
 """The most ancestors to read. While processes change their parents, the ancestors may seem a loop."""
-_YOUNGER = 32
+_CHILD_PID_RANGE = 32
 """The pids after that of an ended process, among which its children are sought. A scan finds later forks."""
 
 Examined = tuple[ProcessFacts, MatchResult]
@@ -59,9 +59,12 @@ class Procfs:
 
         def read() -> ProcessFacts | None:
             with opened(self.root, pid) as files:
-                if files is None or (facts := _names(files)) is None:
+                if files is None:
                     return None
-                return self._complete(facts, files)
+                facts = _naming_facts(files)
+                if facts is None:
+                    return None
+                return self._with_cgroup_and_ancestors(facts, files)
 
         return call(read)
 
@@ -87,42 +90,51 @@ class Procfs:
 
         def examine() -> Examined | None:
             with opened(self.root, pid) as files:
-                if files is None or (facts := _names(files, announced=announced)) is None:
+                if files is None:
+                    return None
+                facts = _naming_facts(files, announced=announced)
+                if facts is None:
                     return None
                 facts = self.with_links(facts, matcher)
-                hit = earlier.hit_for(facts) if earlier else None
-                answer = matcher.match(facts, itself, announced=announced, earlier=hit)
-                if not isinstance(answer, Undecided):
-                    return facts, answer
-                facts = self._complete(facts, files, with_lineage=itself.needs_lineage)
-                answer = matcher.match(facts, itself, announced=announced, earlier=hit)
-                if isinstance(answer, Hit) and files.exe() not in {None, facts.exe}:
+                earlier_hit = earlier.hit_for(facts) if earlier else None
+                result = matcher.match(facts, itself, announced=announced, earlier=earlier_hit)
+                if not isinstance(result, Undecided):
+                    return facts, result
+                facts = self._with_cgroup_and_ancestors(facts, files, with_lineage=itself.needs_lineage)
+                result = matcher.match(facts, itself, announced=announced, earlier=earlier_hit)
+                if isinstance(result, Hit) and files.exe() not in {None, facts.exe}:
                     return facts, Undecided()
-                if answer == Miss(Exclusion.UNREAD):
-                    return self._survivor(facts, matcher, itself) or (facts, answer)
-                return facts, answer
+                if result == Miss(Exclusion.UNREAD):
+                    return self._examine_surviving_child(facts, matcher, itself) or (facts, result)
+                return facts, result
 
         return call(examine)
 
-    def _survivor(self, facts: ProcessFacts, matcher: Matcher, itself: Itself) -> Examined | None:
+    def _examine_surviving_child(
+        self, ended: ProcessFacts, matcher: Matcher, itself: Itself
+    ) -> Examined | None:
         """Look for a running child of a process that has ended, and return the match for it; else None.
 
         A launcher may fork the owner's program and exit before the agent has read it. A fork that matches is
         returned itself. For a child with another name, the ended process is matched again as one that has
         left an orphan. The next pids are searched, because the kernel announces no forks.
         """
-        for pid in range(facts.pid + 1, facts.pid + 1 + _YOUNGER):
-            other = self._stat(pid)
-            if other is None or other.exiting or other.is_thread or other.started < facts.started:
+        for pid in range(ended.pid + 1, ended.pid + 1 + _CHILD_PID_RANGE):
+            candidate = self._stat(pid)
+            if candidate is None or candidate.exiting or candidate.is_thread:
+                continue
+            if candidate.started < ended.started:
                 continue
             # A fork has the same arguments, until it executes another program.
-            fork = self.examine(pid, matcher, itself) if other.comm == facts.comm else None
-            if fork and isinstance(fork[1], Hit):
-                return fork
-            if fork and isinstance(fork[1], Miss) and fork[1].excluded:
-                continue
-            if is_orphan_of(facts, other, self._stat(other.ppid)):
-                return facts, matcher.match(attrs.evolve(facts, has_orphan=True), itself, announced=True)
+            fork = self.examine(pid, matcher, itself) if candidate.comm == ended.comm else None
+            if fork is not None:
+                _fork_facts, result = fork
+                if isinstance(result, Hit):
+                    return fork
+                if isinstance(result, Miss) and result.excluded:
+                    continue
+            if is_orphan_of(ended, candidate, self._stat(candidate.ppid)):
+                return ended, matcher.match(attrs.evolve(ended, has_orphan=True), itself, announced=True)
         return None
 
     def with_links(self, facts: ProcessFacts, matcher: Matcher) -> ProcessFacts:
@@ -134,12 +146,15 @@ class Procfs:
         links = []
         hangs = facts.hangs
         for path in matcher.possible_links(facts):
-            follow = functools.partial(self._real_path, path)
+            resolve = functools.partial(self._real_path, path)
             try:
-                real = call(functools.partial(guarded, f"{self.root}: {path!r}", follow, limit=LIMIT_NEW))
-                links += [path] if real == undeleted(facts.exe or b"") else []
+                link_target = call(
+                    functools.partial(guarded, f"{self.root}: {path!r}", resolve, limit=LIMIT_NEW)
+                )
+                if link_target == undeleted(facts.exe or b""):
+                    links.append(path)
             except Hangs:
-                links = [*links, path]
+                links.append(path)
                 hangs = True
         return attrs.evolve(facts, links=tuple(links), hangs=hangs) if links else facts
 
@@ -200,21 +215,23 @@ class Procfs:
         One worker reads them all, because a change of threads costs more than a read. If it stalls, another
         one goes on with the rest.
         """
-        pids = iter(self.pids())
-        found = dict[int, object]()
+        unread_pids = iter(self.pids())
+        by_pid = dict[int, object]()
 
         def read() -> None:
-            for pid in pids:
+            for pid in unread_pids:
                 with contextlib.suppress(Busy):
-                    found[pid] = _fingerprint(ProcessFiles(self.root, pid))
+                    by_pid[pid] = _fingerprint(ProcessFiles(self.root, pid))
 
         job = Job(read)
-        count = 0
+        count_at_last_wait = 0
         while not job.wait(JOB_WAIT):
-            job = job if len(found) > count or job.is_queued else Job(read)
-            count = len(found)
+            has_stalled = len(by_pid) <= count_at_last_wait and not job.is_queued
+            if has_stalled:
+                job = Job(read)
+            count_at_last_wait = len(by_pid)
         job.result()
-        return found.copy()
+        return by_pid.copy()
 
     def own_pid(self) -> int:
         """Return the pid of this process in this proc file system; 0 if it has none there."""
@@ -235,12 +252,17 @@ class Procfs:
         family = {pid, *ProcessFiles(self.root, pid).threads(), *(own.lineage or ())}
         return Itself(
             pid=pid,
-            family=call(lambda: frozenset((it, stat.started) for it in family if (stat := self._stat(it)))),
+            family=call(lambda: self._with_start_times(family)),
             cgroup=exclusive_cgroup(own.cgroup or b"", self._cgroup(1)),
             exe=exclusive_exe(own.exe),
         )
 
-    def _complete(
+    def _with_start_times(self, pids: set[int]) -> frozenset[tuple[int, int]]:
+        """Return the pid and the start time of each of these processes that still exists."""
+        stats = {pid: self._stat(pid) for pid in pids}
+        return frozenset((pid, stat.started) for pid, stat in stats.items() if stat)
+
+    def _with_cgroup_and_ancestors(
         self, facts: ProcessFacts, files: ProcessFiles, *, with_lineage: bool = True
     ) -> ProcessFacts:
         """Return the facts with cgroup and ancestors. A pod's process gets ancestors only `with_lineage`.
@@ -259,7 +281,8 @@ class Procfs:
             # cgroup v1 shows an exiting process in `/`. `cpuset` and a parent still name its pod.
             others = (cpuset, self._cgroup(facts.ppid))
             cgroup = next((text for text in others if text and is_pod_cgroup(text)), cgroup)
-        lineage = self._lineage(facts.ppid) if with_lineage or not is_pod_cgroup(cgroup or b"") else None
+        needs_lineage = with_lineage or not is_pod_cgroup(cgroup or b"")
+        lineage = self._lineage(facts.ppid) if needs_lineage else None
         return attrs.evolve(
             facts,
             cgroup=cgroup,
@@ -285,7 +308,7 @@ class Procfs:
         return ProcessFiles(self.root, pid).content("cgroup") or b""
 
 
-def _names(files: ProcessFiles, *, announced: bool = False) -> ProcessFacts | None:
+def _naming_facts(files: ProcessFiles, *, announced: bool = False) -> ProcessFacts | None:
     """Return the facts that name a program, without cgroup and ancestors, which are seldom needed."""
     stat = files.stat_or_none()
     if stat is None:
@@ -325,7 +348,9 @@ def _fingerprint(files: ProcessFiles) -> object:
         return files.memory("cmdline")
     except Hangs:
         stat = files.stat_or_none()
-        return stat and (stat.started, stat.comm, files.exe())
+        if stat is None:
+            return None
+        return stat.started, stat.comm, files.exe()
 
 
 def _arguments(cmdline: bytes) -> tuple[bytes, ...]:

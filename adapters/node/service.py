@@ -59,9 +59,10 @@ def has_own_view() -> bool:
     setting = re.compile(
         rb"(?m)^\s*(ProtectHome|PrivateTmp|Bind(ReadOnly)?Paths|Environment.*KUBECONFIG)\s*="
     )
-    return any(setting.search(read_file(it) or b"") for it in Path(f"{UNIT}.d").glob("*.conf"))
+    return any(setting.search(read_file(drop_in) or b"") for drop_in in Path(f"{UNIT}.d").glob("*.conf"))
 
 
 def own_unit() -> str:
     """Return the text of the agent's unit if this process runs in it; else an empty text."""
-    return installed_unit("/") if UNIT_NAME.encode() in (read_file(Path("/proc/self/cgroup")) or b"") else ""
+    own_cgroup = read_file(Path("/proc/self/cgroup")) or b""
+    return installed_unit("/") if UNIT_NAME.encode() in own_cgroup else ""

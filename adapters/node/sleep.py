@@ -13,7 +13,7 @@ from contextlib import ExitStack
 from typing import Final
 
 import attrs
-from jeepney import DBusErrorResponse, FileDescriptor, HeaderFields, MatchRule, Message
+from jeepney import DBusAddress, DBusErrorResponse, FileDescriptor, HeaderFields, MatchRule, Message
 from jeepney.bus_messages import message_bus
 from jeepney.io.blocking import DBusConnection
 
@@ -62,21 +62,25 @@ def block_sleep(why: str, *, blocks_idle: bool = False) -> Inhibitor:
     Root, and a user with an administrator's password, can still suspend the host. logind shows `why` to
     users. With `blocks_idle`, also take an idle lock, which stops Plasma's idle timer.
     """
-    with connected("logind", descriptors=True) as bus, ExitStack() as taken:
+    with connected("logind", descriptors=True) as bus, ExitStack() as close_on_failure:
         try:
-            try:
-                locks = [taken.enter_context(_inhibit(bus, "sleep", why, "block-weak"))]
-            except DBusErrorResponse as error:
-                if not is_error(error, "InvalidArgs"):
-                    raise
-                # Before logind 257, this mode was the weak one.
-                locks = [taken.enter_context(_inhibit(bus, "sleep", why, "block"))]
+            locks = [close_on_failure.enter_context(_take_weak_sleep_lock(bus, why))]
             if blocks_idle:
                 locks.append(_inhibit(bus, "idle", why, "block"))
         except DBusErrorResponse as error:
             raise refusal("logind", "the sleep lock", error) from error
-        taken.pop_all()
-        return Inhibitor(tuple(it.to_raw_fd() for it in locks))
+        close_on_failure.pop_all()
+        return Inhibitor(tuple(lock.to_raw_fd() for lock in locks))
+
+
+def _take_weak_sleep_lock(bus: DBusConnection, why: str) -> FileDescriptor:
+    try:
+        return _inhibit(bus, "sleep", why, "block-weak")
+    except DBusErrorResponse as error:
+        if not is_error(error, "InvalidArgs"):
+            raise
+        # Before logind 257, this mode was the weak one.
+        return _inhibit(bus, "sleep", why, "block")
 
 
 def delay_stops() -> Inhibitor:
@@ -125,7 +129,7 @@ def lid() -> Lid:
             return Lid.OPEN
         # Not GetAll: for some properties, logind reads the firmware and the boot partition.
         properties = {name: value_of(bus, logind, name) for name in LID_PROPERTIES}
-    desktops = [it.desktop for it in sessions() if it.is_local and not it.has_ended]
+    desktops = [session.desktop for session in sessions() if session.is_local and not session.has_ended]
     return lid_of(properties, lid_takers(), desktops, has_monitor=has_monitor())
 
 
@@ -141,15 +145,19 @@ def suspend() -> None:
     with connected("logind") as bus:
         logind = manager(bus)
         try:
-            try:
-                call(bus, logind, "SuspendWithFlags", "t", _HEED_OTHER_LOCKS)
-            except DBusErrorResponse as error:
-                if not is_error(error, "UnknownMethod"):
-                    raise
-                # Before logind 248, root cannot ask it to heed the locks.
-                call(bus, logind, "Suspend", "b", False)  # noqa: FBT003
+            _request_suspend(bus, logind)
         except DBusErrorResponse as error:
             raise refusal("logind", "the suspend", error) from error
+
+
+def _request_suspend(bus: DBusConnection, logind: DBusAddress) -> None:
+    try:
+        call(bus, logind, "SuspendWithFlags", "t", _HEED_OTHER_LOCKS)
+    except DBusErrorResponse as error:
+        if not is_error(error, "UnknownMethod"):
+            raise
+        # Before logind 248, root cannot ask it to heed the locks.
+        call(bus, logind, "Suspend", "b", False)  # noqa: FBT003
 
 
 def _inhibit(bus: DBusConnection, what: str, why: str, mode: str) -> FileDescriptor:

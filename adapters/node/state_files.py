@@ -50,14 +50,14 @@ def read_state(path: Path, parse: Callable[[bytes], _T], loss: str, most: int = 
     """
     try:
         # A FIFO would wait for a writer.
-        file = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
+        descriptor = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
         try:
-            found = os.fstat(file)
-            if stat.S_ISREG(found.st_mode) and found.st_size <= most:
-                return parse(os.read(file, found.st_size))
+            status = os.fstat(descriptor)
+            if stat.S_ISREG(status.st_mode) and status.st_size <= most:
+                return parse(os.read(descriptor, status.st_size))
         finally:
-            os.close(file)
-        why = "it is too large" if stat.S_ISREG(found.st_mode) else "it is no regular file"
+            os.close(descriptor)
+        why = "it is too large" if stat.S_ISREG(status.st_mode) else "it is no regular file"
     except (FileNotFoundError, NotADirectoryError):
         return None
     except OSError as error:
@@ -76,7 +76,7 @@ def write_state(path: Path, content: bytes | None, mode: int = 0o644) -> bool:
     Raises:
         OSError: the write has failed for another reason.
     """
-    if not all(map(_is_free, (path, staged_path(path), kept_path(path)))):
+    if not all(map(_make_room_for_file, (path, staged_path(path), kept_path(path)))):
         return False
     if content is None:
         remove_file(path)
@@ -85,7 +85,7 @@ def write_state(path: Path, content: bytes | None, mode: int = 0o644) -> bool:
     return True
 
 
-def _is_free(path: Path) -> bool:
+def _make_room_for_file(path: Path) -> bool:
     """Delete an empty folder at this path, and return whether a file can take the place."""
     if os.path.isdir(path) and not path.is_symlink():  # noqa: PTH112 - pathlib may raise
         try:
@@ -98,8 +98,10 @@ def _is_free(path: Path) -> bool:
 
 def set_flag_file(path: Path, *, on: bool) -> None:
     """Create or delete an empty file that serves as a flag. Only a regular file counts as a set flag."""
-    if not (on and path.is_file()):
-        write_state(path, b"" if on else None)
+    if not on:
+        write_state(path, None)
+    elif not path.is_file():
+        write_state(path, b"")
 
 
 def typed(value: object, kind: type[_T]) -> _T:
@@ -118,6 +120,7 @@ def stored_seconds(value: object) -> float:
 
 def stored_instant(value: object) -> datetime:
     """Return a stored instant, or raise ValueError or TypeError."""
-    if (at := parse_instant(typed(value, str))).year not in _YEARS:
+    instant = parse_instant(typed(value, str))
+    if instant.year not in _YEARS:
         raise ValueError(value)
-    return at
+    return instant

@@ -26,13 +26,12 @@ class SwapBans:
     def __init__(self, groups: MemoryGroups, state: Path) -> None:
         """Prepare to keep cgroups out of swap. The folder `state` keeps their original settings.
 
-        `_banned` is the last applied request, and `_due` the time to search for new groups. `_samples` are a
-        few bans that are read to notice that a reload of systemd has lifted them.
+        `_samples` are a few bans that are read to notice that a reload of systemd has lifted them.
         """
         self._groups = groups
         self._originals = Originals(state / "swap.json")
-        self._banned: Mapping[str, Party] | None = None
-        self._due = 0.0
+        self._last_applied: Mapping[str, Party] | None = None
+        self._next_search_at = 0.0
         self._samples: list[Setting] = []
 
     def hold(self, banned: Mapping[str, Party]) -> Values:
@@ -45,41 +44,55 @@ class SwapBans:
         Raises:
             FivespotError: a value is refused.
         """
-        is_lifted = any(parse_weight(self._groups.read(it.group, it.name)) != 0 for it in self._samples)
-        if banned == self._banned and not is_lifted and time.monotonic() < self._due:
+        is_lifted = any(parse_weight(self._read(sample)) != 0 for sample in self._samples)
+        if banned == self._last_applied and not is_lifted and time.monotonic() < self._next_search_at:
             return {}
-        self._banned, name = None, "memory.swap.max" if self._groups.is_v2 else "memory.swappiness"
-        wanted = {
-            Setting(party, group, name): 0
-            for top, party in banned.items()
-            for group in (self._of_owner(top) if party is Party.OWNER else self._of_pod(top))
-        }
-        texts = {it: self._groups.read(it.group, it.name) for it in (*self._originals.values, *wanted)}
+        self._last_applied = None  # so that the next call retries if this one fails
+        wanted = self._ban_settings(banned)
+        texts = {setting: self._read(setting) for setting in (*self._originals.values, *wanted)}
         current = {setting: parse_weight(text) for setting, text in texts.items() if text}
         written = self._originals.apply(swap_changes(current, self._originals.values, wanted), self._write)
-        self._banned, self._samples = banned, ban_samples(self._originals.values)
+        self._samples = ban_samples(self._originals.values)
+        self._last_applied = banned
         # The reload may not have reached all groups yet, so the next call searches again.
-        self._due = 0.0 if is_lifted and written else time.monotonic() + _INTERVAL
+        self._next_search_at = 0.0 if is_lifted and written else time.monotonic() + _INTERVAL
         return written
 
-    def _of_owner(self, group: str) -> Iterator[str]:
+    def _ban_settings(self, banned: Mapping[str, Party]) -> dict[Setting, int]:
+        file_name = "memory.swap.max" if self._groups.is_v2 else "memory.swappiness"
+        settings = {}
+        for top, party in banned.items():
+            groups = self._owner_groups_to_ban(top) if party is Party.OWNER else self._pod_groups_to_ban(top)
+            for group in groups:
+                settings[Setting(party, group, file_name)] = 0
+        return settings
+
+    def _owner_groups_to_ban(self, group: str) -> Iterator[str]:
         """Yield the leaf groups at or below an owner's group that are to be kept out of swap.
 
         A group with a memory limit is skipped: without swap, the kernel would kill its program. Only leaves
         are chosen, so that no new group inherits the ban.
         """
-        if not self._groups.has_limit(group):
-            inner = [
-                it for it in self._groups.groups_in(group) if self._groups.read(it, self._groups.limit_file)
-            ]
-            yield from (leaf for each in inner for leaf in self._of_owner(each)) if inner else (group,)
+        if self._groups.has_limit(group):
+            return
+        children = [child for child in self._groups.groups_in(group) if self._has_memory_controller(child)]
+        if not children:
+            yield group
+        for child in children:
+            yield from self._owner_groups_to_ban(child)
 
-    def _of_pod(self, group: str) -> list[str]:
+    def _has_memory_controller(self, group: str) -> bool:
+        return bool(self._groups.read(group, self._groups.limit_file))
+
+    def _pod_groups_to_ban(self, group: str) -> list[str]:
         """Return the groups of a pod to keep out of swap: its own and its children in v1, none in v2.
 
         In v1, a pod at its limit would be swapped for seconds. In v2, the kubelet gives it no swap.
         """
         return [] if self._groups.is_v2 else [group, *self._groups.groups_in(group)]
+
+    def _read(self, setting: Setting) -> str:
+        return self._groups.read(setting.group, setting.name)
 
     def _write(self, setting: Setting, value: int | None) -> None:
         """Write a cgroup's swap setting; None means no limit. A group that has gone is no error."""

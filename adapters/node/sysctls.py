@@ -6,7 +6,7 @@ from typing import Final
 
 from fivespot.adapters.node.originals import Originals, kernel_text
 from fivespot.core.agent.resources.sysctls import OF_KUBELET, configured, is_kubelet, sysctl_changes
-from fivespot.core.agent.resources.weights import Changes, Values
+from fivespot.core.agent.resources.weights import Changes, Setting, Values
 
 _FOLDERS: Final = ("lib", "usr/lib", "usr/local/lib", "run", "etc")
 """A file in a later sysctl.d replaces one with the same name in an earlier one."""
@@ -23,16 +23,14 @@ class Sysctls:
     def __init__(self, state: Path, root: Path) -> None:
         """Prepare to restore the sysctls that a kubelet sets and leaves behind on the host.
 
-        The folder `state` keeps the original values, and `root` has the host's /proc, /etc and /boot. `_last`
-        is the last reading, `_before` the reading before a kubelet set its values, and `_kubelet` the path of
-        that process's `stat`.
+        The folder `state` keeps the original values, and `root` has the host's /proc, /etc and /boot.
         """
         self._root = root
         self._originals = Originals(state / "sysctls.json", OF_KUBELET)
         self._files = {setting: root / "proc/sys" / setting.group / setting.name for setting in OF_KUBELET}
-        self._last: Values = {}
-        self._before: Values = {}
-        self._kubelet = ""
+        self._last_reading: Values = {}
+        self._values_before_kubelet: Values = {}
+        self._kubelet_stat_path = ""
 
     def hold(self) -> Values:
         """Restore the sysctls that a kubelet has set if it has gone, and return the written values.
@@ -40,7 +38,7 @@ class Sysctls:
         The service calls this periodically, which also records the original values. Raise FivespotError if
         the kernel refuses a value.
         """
-        return self._apply(leaving=False, pods_run=True)
+        return self._apply(is_stopping=False, pods_run=True)
 
     def restore(self, *, pods_run: bool) -> Values:
         """Restore the sysctls that a kubelet has set, unless it still runs pods. Return the written values.
@@ -50,41 +48,48 @@ class Sysctls:
         Raises:
             FivespotError: a value is refused.
         """
-        return self._apply(leaving=True, pods_run=pods_run)
+        return self._apply(is_stopping=True, pods_run=pods_run)
 
-    def _apply(self, *, leaving: bool, pods_run: bool) -> Values:
+    def _apply(self, *, is_stopping: bool, pods_run: bool) -> Values:
         """Record the originals when a kubelet has set its values, and restore them unless it runs pods.
 
-        Return the written values. With `leaving`, the service stops, so the originals are not kept. If the
-        values before the kubelet's were never seen, those of a boot count as the originals.
+        Return the written values. If the service `is_stopping`, the originals are not kept. If the values
+        before the kubelet's were never seen, those of a boot count as the originals.
         """
-        texts = {setting: kernel_text(file) for setting, file in self._files.items()}
-        current = {setting: int(text) for setting, text in texts.items() if text}
+        current = self._read_current()
         originals = self._originals.values
         # The kubelet sets all three. One alone is the owner's choice, such as overcommit for Redis.
         if current != OF_KUBELET:
-            self._before = self._before if originals else current
-        elif current != self._last and all(os.access(file, os.W_OK) for file in self._files.values()):
-            # In a container, the files are read-only, and belong to another host.
-            originals = {**self._configured(), **self._before, **originals}
-        self._last = current
+            if not originals:
+                self._values_before_kubelet = current
+        elif current != self._last_reading and self._are_writable():
+            originals = {**self._boot_values(), **self._values_before_kubelet, **originals}
+        self._last_reading = current
         if not originals:
             return {}
         planned = sysctl_changes(current, originals, lent=pods_run and self._kubelet_runs())
-        if leaving:
+        if is_stopping:
             planned = Changes(planned.writes, {})
         written = self._originals.apply(planned, lambda key, value: self._files[key].write_text(str(value)))
-        self._last = {**current, **written}
+        self._last_reading = {**current, **written}
         return written
+
+    def _read_current(self) -> dict[Setting, int]:
+        texts = {setting: kernel_text(file) for setting, file in self._files.items()}
+        return {setting: int(text) for setting, text in texts.items() if text}
+
+    def _are_writable(self) -> bool:
+        # In a container, the files are read-only, and belong to another host.
+        return all(os.access(file, os.W_OK) for file in self._files.values())
 
     def _kubelet_runs(self) -> bool:
         # Reading all processes is slow, so remember the kubelet's.
-        if not is_kubelet(kernel_text(self._kubelet)):
+        if not is_kubelet(kernel_text(self._kubelet_stat_path)):
             files = (f"{folder}/stat" for folder in (self._root / "proc").glob("[0-9]*"))
-            self._kubelet = next((file for file in files if is_kubelet(kernel_text(file))), "")
-        return bool(self._kubelet)
+            self._kubelet_stat_path = next((file for file in files if is_kubelet(kernel_text(file))), "")
+        return bool(self._kubelet_stat_path)
 
-    def _configured(self) -> Values:
+    def _boot_values(self) -> Values:
         """Return the values after a boot, from the kernel's build options and command line, and sysctl.d."""
         root = self._root
         files = {file.name: file for name in _FOLDERS for file in (root / name).glob("sysctl.d/*.conf")}

@@ -29,7 +29,7 @@ class WaitingFile:
 
         There are none if the file is missing, damaged, or of another boot or Node.
         """
-        return read_state(self.path, self._matches, "a request that was waiting is lost") or ()
+        return read_state(self.path, self._parse_matches, "a request that was waiting is lost") or ()
 
     def write(self, matches: Sequence[Match]) -> None:
         """Store the matches, or delete the file if there are none. Raise OSError if that fails.
@@ -42,20 +42,20 @@ class WaitingFile:
             self.path, json.dumps(stored, default=datetime.isoformat).encode() if matches else None, 0o600
         )
 
-    def _matches(self, content: bytes) -> tuple[Match, ...]:
+    def _parse_matches(self, content: bytes) -> tuple[Match, ...]:
         """Parse the stored causes to request the host back; none if they are of another boot or Node."""
         stored = json.loads(content)
-        return tuple(map(_match, stored["matches"])) if stored["scope"] == self.scope else ()
+        return tuple(map(_parse_match, stored["matches"])) if stored["scope"] == self.scope else ()
 
 
-def _match(it: Any) -> Match:
+def _parse_match(stored: Any) -> Match:
     """Build a Match, a cause to request the host back, from stored JSON. Raise an error if it is damaged."""
     return Match(
-        reason=typed(it["reason"], str),
-        executable=typed(it["executable"], str),
-        at=stored_instant(it["at"]),
-        uptime=stored_seconds(it["uptime"]),
-        uid=None if it["uid"] is None else typed(it["uid"], str),
+        reason=typed(stored["reason"], str),
+        executable=typed(stored["executable"], str),
+        at=stored_instant(stored["at"]),
+        uptime=stored_seconds(stored["uptime"]),
+        uid=None if stored["uid"] is None else typed(stored["uid"], str),
     )
 
 
@@ -68,28 +68,34 @@ def read_keep(folder: Path) -> Keep | None:
     An agent of 0.4.0 writes only the file `WAITING_NAME`. If that differs from the full record, its time is
     used.
     """
-    path = folder / WAITING_NAME
-    waiting = read_state(path, lambda it: stored_instant(it.decode().strip()), _KEEP_LOST)
-    keep = read_state(folder / RECORD_NAME, _keep, _KEEP_LOST)
-    if waiting is None:
+    waiting_path = folder / WAITING_NAME
+    unsent_until = read_state(
+        waiting_path, lambda content: stored_instant(content.decode().strip()), _KEEP_LOST
+    )
+    record = read_state(folder / RECORD_NAME, _parse_keep, _KEEP_LOST)
+    if unsent_until is None:
         # 0.4.0 deletes the file when the Node has the end. If the file is only damaged, the record counts.
-        return keep if keep and (keep.node_uid or path.exists()) else None
-    if keep and not keep.node_uid and keep.until == waiting:
-        return keep
+        if record and (record.node_uid or waiting_path.exists()):
+            return record
+        return None
+    if record and not record.node_uid and record.until == unsent_until:
+        return record
     # 0.4.0 stores `--cancel` as the time of the write.
-    return Keep(waiting, max(round(waiting.timestamp() - path.stat().st_mtime), 0))
+    seconds = round(unsent_until.timestamp() - waiting_path.stat().st_mtime)
+    return Keep(unsent_until, max(seconds, 0))
 
 
-def _keep(content: bytes) -> Keep:
+def _parse_keep(content: bytes) -> Keep:
     """Parse a stored keep. Drop its uptime if the host has rebooted since."""
-    it = json.loads(content)
-    uptime = it["uptime"] if it["boot_id"] == host_identity().boot_id != "" else None
+    stored = json.loads(content)
+    is_same_boot = stored["boot_id"] != "" and stored["boot_id"] == host_identity().boot_id
+    uptime = stored["uptime"] if is_same_boot else None
     return Keep(
-        stored_instant(it["until"]),
-        stored_seconds(it["seconds"]),
+        stored_instant(stored["until"]),
+        stored_seconds(stored["seconds"]),
         None if uptime is None else stored_seconds(uptime),
-        typed(it["node_uid"], str),
-        tuple((typed(uid, int), stored_seconds(before)) for uid, before in it.get("authors", ())),
+        typed(stored["node_uid"], str),
+        tuple((typed(uid, int), stored_seconds(before)) for uid, before in stored.get("authors", ())),
     )
 
 
@@ -104,5 +110,7 @@ def write_keep(folder: Path, keep: Keep | None) -> None:
         folder.mkdir(exist_ok=True)
         record = {**attrs.asdict(keep), "boot_id": host_identity().boot_id}
         write_state(folder / RECORD_NAME, json.dumps(record, default=format_instant).encode(), 0o600)
-    waiting = None if keep is None or keep.node_uid else f"{format_instant(keep.until)}\n".encode()
-    write_state(folder / WAITING_NAME, waiting)
+    if keep is None or keep.node_uid:
+        write_state(folder / WAITING_NAME, None)
+    else:
+        write_state(folder / WAITING_NAME, f"{format_instant(keep.until)}\n".encode())

@@ -34,9 +34,12 @@ def set_timer(at: datetime | None) -> None:
     """
     with connected("systemd") as bus:
         try:
-            if _state(bus, TIMER):
+            if _active_state(bus, TIMER):
                 call(bus, _MANAGER, "StopUnit", "ss", TIMER, "replace")
-            _await(lambda: not (_state(bus, TIMER) or _state(bus, _SERVICE)), "has not removed the old")
+            _poll_until(
+                lambda: not (_active_state(bus, TIMER) or _active_state(bus, _SERVICE)),
+                "has not removed the old",
+            )
             if at is not None:
                 _start(bus, at)
         except DBusErrorResponse as error:
@@ -47,7 +50,7 @@ def has_timer() -> bool:
     """Whether the timer that wakes the host is active in systemd; False if systemd cannot be asked."""
     try:
         with connected("systemd") as bus:
-            return _state(bus, TIMER) == "active"
+            return _active_state(bus, TIMER) == "active"
     except BusError:
         return False
 
@@ -77,12 +80,12 @@ def _start(bus: DBusConnection, at: datetime) -> None:
         timer,
         [(_SERVICE, service)],
     )
-    _await(lambda: _state(bus, TIMER) not in {"inactive", "activating"}, "has not started")
-    if _state(bus, TIMER) != "active":
+    _poll_until(lambda: _active_state(bus, TIMER) not in {"inactive", "activating"}, "has not started")
+    if _active_state(bus, TIMER) != "active":
         raise BusError(f"systemd cannot start {TIMER}; without a hardware clock, the host cannot wake itself")
 
 
-def _state(bus: DBusConnection, name: str) -> str:
+def _active_state(bus: DBusConnection, name: str) -> str:
     """Return the state of a unit; empty if systemd has none of this name."""
     try:
         (path,) = call(bus, _MANAGER, "GetUnit", "s", name)
@@ -91,10 +94,12 @@ def _state(bus: DBusConnection, name: str) -> str:
             raise
         return ""
     unit = DBusAddress(path, _SYSTEMD, f"{_SYSTEMD}.Unit")
-    return "" if value_of(bus, unit, "LoadState") == "not-found" else value_of(bus, unit, "ActiveState") or ""
+    if value_of(bus, unit, "LoadState") == "not-found":
+        return ""
+    return value_of(bus, unit, "ActiveState") or ""
 
 
-def _await(done: Callable[[], bool], failure: str) -> None:
+def _poll_until(done: Callable[[], bool], failure: str) -> None:
     """Poll until `done` returns True. After REPLY_TIMEOUT, raise a BusError with the text `failure`."""
     deadline = time.monotonic() + REPLY_TIMEOUT
     while not done():

@@ -65,13 +65,18 @@ class Weights:
         self._is_v2 = (mount / "cgroup.controllers").exists()
         self._originals = Originals(state / "originals.json")
         self._groups = {setting.group: setting.party for setting in self._originals.values} | dict(groups)
-        self._files = {
-            Setting(party, group, name): self._folder(name.partition(".")[0], group) / name
-            for group, party in self._groups.items()
-            for name in (*WANTED[party], IDLE)
-            if name not in PROPERTIES
-        }
-        self._settled: object = None
+        self._files = self._weight_files()
+        self._inputs_without_changes: object = None
+
+    def _weight_files(self) -> dict[Setting, Path]:
+        """Return the path of each weight that is a file of a cgroup, and no property of systemd."""
+        files = {}
+        for group, party in self._groups.items():
+            for name in (*WANTED[party], IDLE):
+                if name not in PROPERTIES:
+                    controller = name.partition(".")[0]
+                    files[Setting(party, group, name)] = self._folder(controller, group) / name
+        return files
 
     def hold(self) -> Values:
         """Give the pods' cgroups a low weight and the owner's a high one, and return the changed values.
@@ -102,11 +107,12 @@ class Weights:
         """
         files = self._read_files()
         slices = self._slices()
+        inputs = (files, slices, parties)
         # A call of systemctl costs ten times as much as reading all files.
-        if self._settled == (files, slices, parties):
+        if inputs == self._inputs_without_changes:
             return {}
         planned = changes({**files, **self._read_properties(slices)}, self._originals.values, parties)
-        self._settled = None if planned.writes else (files, slices, parties)
+        self._inputs_without_changes = None if planned.writes else inputs
         try:
             return self._originals.apply(planned, self._write)
         finally:
@@ -141,9 +147,8 @@ class Weights:
         """Return the CPUWeight and IOWeight that systemd has for each of these slices; None if unset."""
         values = {}
         for group in slices:
-            for line in systemctl(
-                "show", f"--property={','.join(PROPERTIES)}", Path(group).name
-            ).splitlines():
+            output = systemctl("show", f"--property={','.join(PROPERTIES)}", Path(group).name)
+            for line in output.splitlines():
                 name, _, text = line.partition("=")
                 values[Setting(self._groups[group], group, name)] = parse_weight(text)
         return values

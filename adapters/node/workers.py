@@ -91,12 +91,16 @@ class Job(Generic[T]):
         Busy, because another thread was in the same read, restarts when that read ends or hangs.
         """
         attempt = self._attempt
-        if finished := attempt.running.acquire(timeout=seconds):
+        has_run_ended = attempt.running.acquire(timeout=seconds)
+        if has_run_ended:
             attempt.running.release()
             if not isinstance(attempt.error, Busy):
                 return True
             time.sleep(seconds)
-        if (read := attempt.read) is not None and (read.hangs or (finished and read.ended)):
+        awaited_read = attempt.read
+        if awaited_read is None:
+            return False
+        if awaited_read.hangs or (has_run_ended and awaited_read.ended):
             self._attempt = _Attempt(attempt.function)
         return False
 
@@ -115,7 +119,8 @@ def call(function: Callable[[], T]) -> T:
     Return its value. Inside a worker thread, call the function directly. Each read that begins to hang delays
     the result by DEADLINE.
     """
-    return function() if _CURRENT.attempt is not None else Job(function).result()
+    is_in_worker = _CURRENT.attempt is not None
+    return function() if is_in_worker else Job(function).result()
 
 
 def waiting() -> int:
@@ -141,24 +146,26 @@ def guarded(
         Hangs, Busy: the read was not begun.
     """
     attempt = _CURRENT.attempt
-    own = _Read(time.monotonic())
+    own_read = _Read(time.monotonic())
     assert attempt is not None  # noqa: S101 - in another thread, a hang would stop the caller
-    while (other := _READS.setdefault(name, own)) is not own:
-        if not other.hangs:
-            attempt.read = other
+    while (other_read := _READS.setdefault(name, own_read)) is not own_read:
+        if not other_read.hangs:
+            attempt.read = other_read
             raise Busy
-        present = subject()
-        other.subject = present if other.subject is None else other.subject
-        if other.subject == present:
+        current_subject = subject()
+        if other_read.subject is None:
+            other_read.subject = current_subject
+        if other_read.subject == current_subject:
             raise Hangs
+        # The read that hangs is of an earlier subject, so register this one under another name.
         name += "'"
-    attempt.read = own
+    attempt.read = own_read
     try:
         if len(_READS) > limit:
             raise Hangs
         return read()
     finally:
-        own.ended = True
+        own_read.ended = True
         del _READS[name]
 
 

@@ -115,31 +115,47 @@ def _config_of(programs: Sequence[str]) -> AgentConfig:
 def survey(config: AgentConfig, procfs: Procfs) -> Survey:
     """Match every process as the installed agent would. Only the process of this command is left out.
 
-    Return the matches, near misses and undecided processes, for `match` and `check`. Each process is read in
-    a job with a deadline, because a read of /proc can hang.
+    Return the matches, near misses and undecided processes, for `match` and `check`.
     """
     matcher = Matcher(config)
     near_misses = NearMisses(config)
-    # Its ancestors are not left out: the owner's program may be the terminal in which this command runs.
-    running = procfs.itself()
-    itself = Itself(pid=running.pid, family=frozenset(one for one in running.family if one[0] == running.pid))
-    processes = unreadable = 0
+    itself = _only_this_process(procfs)
+    processes = 0
+    unreadable = 0
     found = []
     hanging = []
-    jobs = []
-    for pid in _pids(procfs):
-        # Processes that hang reach their deadlines together.
-        jobs.append(Job(functools.partial(_examine, procfs, pid, matcher, itself)))
-        jobs[-1].wait(JOB_WAIT)
-    for facts, answer in filter(None, map(Job.result, jobs)):
+    for facts, answer in _examine_all(procfs, matcher, itself):
         if facts.hangs:
             hanging.append(facts.pid)
         processes += 1
-        unreadable += facts.exe is None and not facts.is_kernel_thread and not facts.is_dead
-        near = near_misses.of(facts, itself) if isinstance(answer, Miss) else answer
-        if near is not None:
-            found.append(Found(facts, near, details_of(facts.pid, procfs.root)))
-    return Survey(processes, unreadable, tuple(sorted(found, key=_order)), tuple(hanging))
+        if facts.exe is None and not facts.is_kernel_thread and not facts.is_dead:
+            unreadable += 1
+        reported = near_misses.of(facts, itself) if isinstance(answer, Miss) else answer
+        if reported is not None:
+            found.append(Found(facts, reported, details_of(facts.pid, procfs.root)))
+    return Survey(processes, unreadable, tuple(sorted(found, key=_sort_key)), tuple(hanging))
+
+
+def _only_this_process(procfs: Procfs) -> Itself:
+    """Return this process without its ancestors: the owner's program may be the terminal in which it runs."""
+    itself = procfs.itself()
+    family = frozenset((pid, started) for pid, started in itself.family if pid == itself.pid)
+    return Itself(pid=itself.pid, family=family)
+
+
+def _examine_all(
+    procfs: Procfs, matcher: Matcher, itself: Itself
+) -> Iterator[tuple[ProcessFacts, MatchResult]]:
+    """Read and match each process in a job with a deadline, because a read of /proc can hang."""
+    jobs = []
+    for pid in _pids(procfs):
+        job = Job(functools.partial(_examine, procfs, pid, matcher, itself))
+        # Wait only briefly, so that processes that hang reach their deadlines together.
+        job.wait(JOB_WAIT)
+        jobs.append(job)
+    for job in jobs:
+        if examined := job.result():
+            yield examined
 
 
 def _pids(procfs: Procfs) -> list[int]:
@@ -165,13 +181,14 @@ def _examine(
         if facts is None:
             return None
         facts = procfs.with_links(facts, matcher)
-        examined = facts, matcher.match(facts, itself)
-        if not isinstance(examined[1], Undecided):
+        result = matcher.match(facts, itself)
+        examined = facts, result
+        if not isinstance(result, Undecided):
             break
     return examined
 
 
-def _order(process: Found) -> tuple[bool, bool, int]:
+def _sort_key(process: Found) -> tuple[bool, bool, int]:
     """Return the sort key: first the processes that match, then the near misses."""
     return not isinstance(process.answer, Hit), not isinstance(process.answer, NearMiss), process.facts.pid
 
@@ -181,24 +198,28 @@ def _table(surveyed: Survey) -> Iterator[str]:
     if not surveyed.found:
         return
     rows = [("PID", "COMM", "ANSWER", "PATTERN", "FIELD", "EXECUTABLE", "USER", "STARTED")]
-    for each in surveyed.found:
-        facts = each.facts
-        exe = _text(facts.exe) if facts.exe is not None else "?"
-        more = (each.details.user, format_instant(each.details.started)) if each.details else ("-", "-")
-        rows.append((str(facts.pid), _text(facts.comm), *_told(each.answer), exe, *more))
+    for process in surveyed.found:
+        facts = process.facts
+        exe = _printable(facts.exe) if facts.exe is not None else "?"
+        user_and_start = (
+            (process.details.user, format_instant(process.details.started)) if process.details else ("-", "-")
+        )
+        rows.append(
+            (str(facts.pid), _printable(facts.comm), *_answer_cells(process.answer), exe, *user_and_start)
+        )
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     for row in rows:
         yield "  ".join(map(str.ljust, row, widths)).rstrip()
     yield ""
 
 
-def _told(answer: Hit | NearMiss | Undecided) -> tuple[str, str, str]:
+def _answer_cells(answer: Hit | NearMiss | Undecided) -> tuple[str, str, str]:
     """Return the table's cells ANSWER, PATTERN and FIELD for one result."""
     match answer:
         case Hit(pattern, field):
-            return "fires", _text(pattern), field.value
+            return "fires", _printable(pattern), field.value
         case NearMiss(pattern, why):
-            return f"near miss: {why.value}", _text(pattern), "-"
+            return f"near miss: {why.value}", _printable(pattern), "-"
         case Undecided():
             return "undecided", "-", "-"
 
@@ -241,33 +262,33 @@ def _as_json(config: str, settings: AgentConfig, surveyed: Survey) -> dict[str, 
         "unreadable": surveyed.unreadable,
         "hanging": list(surveyed.hanging),
         "fires": [
-            {**_process(each), "pattern": each.answer.pattern, "field": each.answer.field.value}
+            {**_process_json(each), "pattern": each.answer.pattern, "field": each.answer.field.value}
             for each in surveyed.found
             if isinstance(each.answer, Hit)
         ],
         "nearMisses": [
-            {**_process(each), "pattern": each.answer.pattern, "why": each.answer.why.value}
+            {**_process_json(each), "pattern": each.answer.pattern, "why": each.answer.why.value}
             for each in surveyed.found
             if isinstance(each.answer, NearMiss)
         ],
-        "undecided": [_process(each) for each in surveyed.found if isinstance(each.answer, Undecided)],
+        "undecided": [_process_json(each) for each in surveyed.found if isinstance(each.answer, Undecided)],
     }
 
 
-def _process(process: Found) -> dict[str, Any]:
+def _process_json(process: Found) -> dict[str, Any]:
     """Return the JSON fields that identify a process. Arguments are left out: they may contain secrets."""
     facts = process.facts
     details = process.details
     return {
         "pid": facts.pid,
-        "comm": _text(facts.comm),
-        "exe": None if facts.exe is None else _text(facts.exe),
+        "comm": _printable(facts.comm),
+        "exe": None if facts.exe is None else _printable(facts.exe),
         "user": details and details.user,
         "started": details and format_instant(details.started),
     }
 
 
-def _text(name: bytes | str) -> str:
+def _printable(name: bytes | str) -> str:
     """Return a name that a terminal can show: a program may have control characters in its name."""
     text = name.decode("utf-8", "backslashreplace") if isinstance(name, bytes) else name
-    return "".join(each if each.isprintable() else ascii(each)[1:-1] for each in text)
+    return "".join(character if character.isprintable() else ascii(character)[1:-1] for character in text)

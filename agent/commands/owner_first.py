@@ -92,35 +92,47 @@ def command(
         limits = MemoryLimits(groups, state_dir, own_pods)
         sysctls = Sysctls(state_dir, sysctl_root)
         notify_ready()
-        due = 0.0
-        while not restore:
-            is_due = time.monotonic() >= due
-            if is_due or limits.is_outdated():
-                said = limits.words
-                _hold("memory", limits.hold, telemetry)
-                if limits.words != said:
-                    telemetry.log("info", f"memory: {limits.words or 'enough for the pods'}")
-            if is_due:
-                due = time.monotonic() + _INTERVAL
-                if _hold("weights", weights.hold, telemetry):
-                    _report_waiting(state_dir, pods_cgroup, telemetry)
-                _hold("sysctls", sysctls.hold, telemetry)
-            received = signal.sigtimedwait(_STOP, max(min(limits.pause, due - time.monotonic()), 0))
-            restore = received is not None and received.si_signo in _STOP
-        last = functools.partial(sysctls.restore, pods_run=weights.pods_run())
-        _restore([weights.restore, limits.restore, last], telemetry)
+        next_round_at = 0.0
+        should_stop = restore
+        while not should_stop:
+            is_round_due = time.monotonic() >= next_round_at
+            if is_round_due or limits.is_outdated():
+                _apply_memory_limits(limits, telemetry)
+            if is_round_due:
+                next_round_at = time.monotonic() + _INTERVAL
+                if _apply_part("weights", weights.hold, telemetry):
+                    _report_missing_group(state_dir, pods_cgroup, telemetry)
+                _apply_part("sysctls", sysctls.hold, telemetry)
+            pause_seconds = min(limits.pause, next_round_at - time.monotonic())
+            should_stop = _wait_for_stop_signal(pause_seconds)
+        restore_sysctls = functools.partial(sysctls.restore, pods_run=weights.pods_run())
+        _restore([weights.restore, limits.restore, restore_sysctls], telemetry)
     except OSError as error:
         raise FivespotError(f"{error.filename}: {error.strerror}; run this as root, on the host") from None
 
 
-def _hold(part: str, hold: Callable[[], Values], telemetry: Telemetry) -> bool:
+def _wait_for_stop_signal(seconds: float) -> bool:
+    """Return whether a signal to stop arrives within this time."""
+    received = signal.sigtimedwait(_STOP, max(seconds, 0))
+    return received is not None and received.si_signo in _STOP
+
+
+def _apply_memory_limits(limits: MemoryLimits, telemetry: Telemetry) -> None:
+    """Set the pods' memory limits, and log if the report of a shortage changes."""
+    previous_report = limits.words
+    _apply_part("memory", limits.hold, telemetry)
+    if limits.words != previous_report:
+        telemetry.log("info", f"memory: {limits.words or 'enough for the pods'}")
+
+
+def _apply_part(part: str, hold: Callable[[], Values], telemetry: Telemetry) -> bool:
     """Apply one part of `ownerFirst` (memory, weights or sysctls), and return whether that has worked.
 
     `hold` writes the settings, and returns those that it has changed. They are logged. A FivespotError is
     logged once and not raised, so that the other parts go on.
     """
     try:
-        _log(hold(), telemetry)
+        _log_changes(hold(), telemetry)
     except FivespotError as error:
         telemetry.problem(part, str(error))
         return False
@@ -128,17 +140,17 @@ def _hold(part: str, hold: Callable[[], Values], telemetry: Telemetry) -> bool:
     return True
 
 
-def _report_waiting(state: Path, pods: Sequence[str], telemetry: Telemetry) -> None:
+def _report_missing_group(state: Path, pods: Sequence[str], telemetry: Telemetry) -> None:
     """Log once that the pods' control group does not exist yet, and again when it does.
 
     `state` is the folder whose files show whether the group was found. `pods` has the names that it may have.
     """
-    waiting = (
+    message = (
         f"waiting for the control group {' or '.join(pods)}; if the pods are in another one, "
         "set --pods-cgroup"
     )
-    found = in_force(state) or (state / NO_LIMIT).is_file()
-    telemetry.problem("control group", "" if found else waiting, level="info")
+    group_exists = in_force(state) or (state / NO_LIMIT).is_file()
+    telemetry.problem("control group", "" if group_exists else message, level="info")
 
 
 def _restore(steps: Sequence[Callable[[], Values]], telemetry: Telemetry) -> None:
@@ -149,13 +161,13 @@ def _restore(steps: Sequence[Callable[[], Values]], telemetry: Telemetry) -> Non
     problems = []
     for step in steps:
         try:
-            _log(step(), telemetry)
+            _log_changes(step(), telemetry)
         except FivespotError as error:
             problems.append(str(error))
     if problems:
         raise FivespotError("; ".join(problems))
 
 
-def _log(written: Values, telemetry: Telemetry) -> None:
+def _log_changes(written: Values, telemetry: Telemetry) -> None:
     for key, value in written.items():
         telemetry.log("info", f"set {key.name} of {key.group} to {'its default' if value is None else value}")

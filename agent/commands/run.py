@@ -132,12 +132,8 @@ def command(
     if options.from_node and (dry_run or from_cluster):
         why = "--dry-run reads no Node" if dry_run else "--from-cluster reads a ConfigMap"
         raise click.UsageError(f"{FLAG} reads the list from the Node, and {why}; give only one")
-    threading.excepthook = _end_process
-    # With --once, the status 0 would say that the machine is requested back.
-    for number in () if once else (signal.SIGTERM, signal.SIGINT):
-        signal.signal(number, lambda *_: sys.exit(0))
-    signal.signal(signal.SIGUSR1, lambda *_: sys.exit(REMOVED))
-    telemetry = Telemetry(as_json=log_format == "json" or (log_format == "auto" and not sys.stderr.isatty()))
+    _install_exit_handlers(once=once)
+    telemetry = Telemetry(as_json=_logs_as_json(log_format))
     DAMAGE.write = functools.partial(telemetry.log, "warning")
     if from_cluster:
         _copy_from_cluster(options, telemetry)
@@ -152,21 +148,21 @@ def command(
         stop_delay=stop_delay,
     )
     server = open_socket(socket, telemetry) if is_service else None
-    waiting = WaitingFile(
+    waiting_file = WaitingFile(
         socket.with_suffix(".waiting"), f"{host_identity().boot_id} {options.client().name}"
     )
-    around = Surroundings(
+    surroundings = Surroundings(
         new_client=options.client,
         procfs=options.procfs,
         choice=options.choice,
         processor_times=functools.partial(processor_times, options.load_cgroups),
         # Only the socket shows that no other agent uses the file of the waiting matches.
-        files=StateFiles(list_copy, None if server is None else waiting, telemetry),
+        files=StateFiles(list_copy, None if server is None else waiting_file, telemetry),
         owner_first_dir=owner_first_dir,
         own_pods=socket.with_name(OWN_PODS_NAME),
         telemetry=telemetry,
     )
-    daemon = Daemon(settings, around)
+    daemon = Daemon(settings, surroundings)
     if once:
         daemon.run_once()
         is_requested = telemetry.matches > 0 if dry_run else was_requested(daemon.store.state)
@@ -177,6 +173,21 @@ def command(
         Answers(daemon, options.procfs, telemetry).serve(server)
     notify_ready()
     daemon.run()
+
+
+def _install_exit_handlers(*, once: bool) -> None:
+    threading.excepthook = _end_process
+    # With --once, the status 0 would say that the machine is requested back.
+    if not once:
+        for number in (signal.SIGTERM, signal.SIGINT):
+            signal.signal(number, lambda *_: sys.exit(0))
+    signal.signal(signal.SIGUSR1, lambda *_: sys.exit(REMOVED))
+
+
+def _logs_as_json(log_format: str) -> bool:
+    if log_format == "auto":
+        return not sys.stderr.isatty()
+    return log_format == "json"
 
 
 def _file_to_watch(while_exists: str | None, telemetry: Telemetry) -> str:
@@ -203,10 +214,10 @@ def _copy_from_cluster(options: Options, telemetry: Telemetry) -> None:
         load_armed(options.config)
     except UnusableConfig:
         replace_file(config, next(changes))
-    Thread(target=_follow, args=(changes, config), name="configuration", daemon=True).start()
+    Thread(target=_write_each_change, args=(changes, config), name="configuration", daemon=True).start()
 
 
-def _follow(changes: Iterator[bytes], config: Path) -> None:
+def _write_each_change(changes: Iterator[bytes], config: Path) -> None:
     """Write each new text of the ConfigMap to the configuration file, which the running agent reloads."""
     for text in changes:
         if text != read_file(config):

@@ -39,7 +39,7 @@ def status_command(socket: Path, proc_root: str) -> None:
 
     Every user may ask. The exit status is 1 if no agent answers.
     """
-    _ask(socket, STATUS, Procfs(proc_root))
+    _ask_agent_and_exit(socket, STATUS, Procfs(proc_root))
 
 
 @click.command("request")
@@ -64,11 +64,16 @@ def request_command(until: str | None, socket: Path, proc_root: str, *, cancel: 
     """
     if until is not None and cancel:
         raise click.UsageError("--cancel takes back what --until asks for; give only one")
-    question = CANCEL if cancel else REQUEST if until is None else b"%s %d" % (KEEP, _seconds_of(until))
-    _ask(socket, question, Procfs(proc_root))
+    if cancel:
+        question = CANCEL
+    elif until is None:
+        question = REQUEST
+    else:
+        question = b"%s %d" % (KEEP, _parse_until(until))
+    _ask_agent_and_exit(socket, question, Procfs(proc_root))
 
 
-def _seconds_of(text: str) -> int:
+def _parse_until(text: str) -> int:
     """Parse --until, and return it as Unix seconds. Raise UsageError if it is invalid.
 
     The command resolves the time itself, because the running agent may have another time zone.
@@ -88,7 +93,7 @@ def _seconds_of(text: str) -> int:
     return math.floor(until.timestamp())
 
 
-def _ask(path: Path, question: bytes, procfs: Procfs) -> None:
+def _ask_agent_and_exit(path: Path, question: bytes, procfs: Procfs) -> None:
     """Send a command to the running agent, print its reply, and exit with 0 or 1."""
     try:
         ok, lines = json.loads(local_socket.ask(path, question))

@@ -43,16 +43,16 @@ def configurations(
     This is for an agent that runs in a pod and installs nothing on its host. It cannot apply `ownerFirst`, so
     a warning is logged when that is turned on.
     """
-    owner_first = False
+    was_owner_first = False
     with closing(host_setups(access, node, telemetry)) as setups:
         for setup in setups:
-            if setup.owner_first and not owner_first:
+            if setup.owner_first and not was_owner_first:
                 telemetry.log(
                     "warning",
                     "spec.reclaim.ownerFirst has no effect: "
                     "an agent in a pod cannot set the weights of its host; use deploy/node-agent",
                 )
-            owner_first = setup.owner_first
+            was_owner_first = setup.owner_first
             yield setup.text
 
 
@@ -64,29 +64,30 @@ def host_setups(
     In an outage, and after a change that is not valid, it yields the previous configuration, so that the
     caller keeps repairing. Without a ConfigMap it yields nothing: the controller may be removing the agent.
     """
-    last: HostSetup | None = None
+    last_valid: HostSetup | None = None
     failures = 0
     random = Random()  # noqa: S311 - for the jitter of retries
-    with closing(_ConfigMap(access, node)) as source:
+    with closing(_ConfigMap(access, node)) as config_map:
         while True:
             try:
-                version, setup = source.read()
+                version, setup = config_map.read()
                 problem = _problem(setup.text)
-                telemetry.problem("ConfigMap", problem and f"{source.name}{problem}", level="warning")
+                message = f"{config_map.name}{problem}" if problem else ""
+                telemetry.problem("ConfigMap", message, level="warning")
                 if not problem:
-                    last = setup
+                    last_valid = setup
                 elif not setup.text:
-                    last = None
-                if last is not None:
-                    yield last
-                source.wait_for_change(version)
+                    last_valid = None
+                if last_valid is not None:
+                    yield last_valid
+                config_map.wait_for_change(version)
                 failures = 0
                 time.sleep(_PAUSE)
             except (ApiError, NoAccess) as error:
                 failures += 1
                 telemetry.problem("ConfigMap", str(error))
-                if last is not None:
-                    yield last
+                if last_valid is not None:
+                    yield last_valid
                 time.sleep(STREAM.delay(failures, random))
 
 
@@ -121,7 +122,7 @@ class _ConfigMap(ApiClient):
 
     def read(self) -> tuple[str, HostSetup]:
         """Return the version of the list, and the configuration."""
-        return self.request(ApiRequest("list", "configmaps", *self._object), self._path, _configuration)
+        return self.request(ApiRequest("list", "configmaps", *self._object), self._path, _decode_list)
 
     def wait_for_change(self, version: str) -> None:
         """Watch the ConfigMap from `version`. Return when it changes, or after a minute at the latest."""
@@ -129,12 +130,13 @@ class _ConfigMap(ApiClient):
         self.request(ApiRequest("watch", "configmaps", *self._object), path, HTTPResponse.readline)
 
 
-def _configuration(response: HTTPResponse) -> tuple[str, HostSetup]:
+def _decode_list(response: HTTPResponse) -> tuple[str, HostSetup]:
     """Decode a list of at most one ConfigMap: return its resourceVersion, and the agent's configuration.
 
     Without a ConfigMap, the text of the configuration is empty.
     """
     listed = json.load(response)
-    data = (listed["items"] and listed["items"][0].get("data")) or {}
+    config_map = listed["items"][0] if listed["items"] else {}
+    data = config_map.get("data") or {}
     setup = HostSetup(text_in(data).encode(), data.get(OWNER_FIRST_KEY) == "true")
     return listed["metadata"]["resourceVersion"], setup

@@ -21,8 +21,9 @@ def read_copy(path: Path) -> str:
 
 def _usable_text(content: bytes) -> str:
     """Return the text of a stored program list. Raise ValueError if the agent cannot use it."""
+    text = content.decode()
     try:
-        parse_listed(text := content.decode())
+        parse_listed(text)
     except UnusableConfig as error:
         raise ValueError(error) from None
     return text

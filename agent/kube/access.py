@@ -59,27 +59,31 @@ def find_access(kubeconfig: str | None, places: Sequence[str] = _PLACES) -> Acce
         NotJoined: there are none.
         NoAccess: they cannot be used.
     """
-    named = [kubeconfig] if kubeconfig else listed_paths()
+    given_paths = [kubeconfig] if kubeconfig else listed_paths()
     try:
-        access = _access(_context(named, places))
+        access = _access_for(_find_context(given_paths, places))
     except NoCluster as error:
         raise NoAccess(str(error)) from None
-    is_balanced = not named and len(places) > 1 and access.context.origin == places[0]
-    return attrs.evolve(access, fallback=places[1]) if is_balanced else access
+    uses_balancer = not given_paths and len(places) > 1 and access.context.origin == places[0]
+    return attrs.evolve(access, fallback=places[1]) if uses_balancer else access
 
 
-def _context(named: list[str], places: Sequence[str]) -> Context:
-    """Return the context of the `named` kubeconfigs, else of the pod, else of the first existing place."""
-    if not named and (pod := in_cluster()) is not None:
+def _find_context(given_paths: list[str], places: Sequence[str]) -> Context:
+    """Return the context of the given kubeconfigs, else of the pod, else of the first existing place."""
+    if not given_paths and (pod := in_cluster()) is not None:
         return pod_context(pod, ContextChoice())
     # A kubeconfig that appears later at a better place also makes the access outdated.
     files = Files()
-    for place in named or places:
+    for place in given_paths or places:
         files.note(Path(place))
-    merged = merge(named or [place for place in places if not _is_missing(place)][:1], files)
-    if named and not merged.found:
+    if given_paths:
+        merged = merge(given_paths, files)
+    else:
+        existing_places = [place for place in places if not _is_missing(place)]
+        merged = merge(existing_places[:1], files)
+    if given_paths and not merged.found:
         raise NotJoined(
-            f"{', '.join(named)} cannot be read: No such file or directory; check the path, "
+            f"{', '.join(given_paths)} cannot be read: No such file or directory; check the path, "
             "or wait until this host joins a cluster"
         )
     if not merged.found:
@@ -88,7 +92,8 @@ def _context(named: list[str], places: Sequence[str]) -> Context:
             "or name a kubeconfig with --kubeconfig"
         )
     # The agent has no --context, so a single context needs no current-context.
-    name = merged.current or (min(merged.contexts) if len(merged.contexts) == 1 else "")
+    only_context = min(merged.contexts) if len(merged.contexts) == 1 else ""
+    name = merged.current or only_context
     if name not in merged.contexts:
         raise NoAccess(f"{', '.join(merged.found)}: current-context: name one of the entries of contexts")
     return resolve(merged, ContextChoice(name))
@@ -102,7 +107,7 @@ def _is_missing(path: str) -> bool:
         return False
 
 
-def _access(context: Context) -> Access:
+def _access_for(context: Context) -> Access:
     """Return the access for a context. Raise NoAccess for an exec plugin or an https proxy."""
     if context.plugin is not None:
         raise NoAccess(

@@ -81,17 +81,18 @@ class ApiClient:
             NoAccess: there are no credentials.
         """
         access = self._current_access()
-        succeeded = False
+        keep_connection = False
         try:
-            connection = self._connection = self._connection or _Connection(access, self._seconds)
+            connection = self._connection or _Connection(access, self._seconds)
+            self._connection = connection
             response = connection.ask(path, patch)
             if response.status != _OK:
-                content = _decoded(response.read())
+                content = _error_body(response.read())
                 # The server works. A new connection would delay the next try.
-                succeeded = response.status == _CONFLICT
+                keep_connection = response.status == _CONFLICT
                 raise error_of(request, response.status, content, response.headers.get("Retry-After"))
             result = decode(response)
-            succeeded = response.isclosed()
+            keep_connection = response.isclosed()
         except Unavailable:
             self._fallback = access.fallback
             raise
@@ -101,7 +102,7 @@ class ApiClient:
                 request, message=f"{access.context.server}: {str(error) or type(error).__name__}"
             ) from error
         finally:
-            if not succeeded:
+            if not keep_connection:
                 self.close()
         return result
 
@@ -266,14 +267,14 @@ class _Connection(HTTPConnection):
         self.putrequest("PATCH" if body else "GET", f"{urlsplit(context.server).path.rstrip('/')}{path}")
         for name, value in headers:
             self.putheader(name, value.encode())
-        new = self.sock is None
+        is_new_connection = self.sock is None
         self.endheaders(body)
-        if body and new and self.sock is not None:
+        if body and is_new_connection and self.sock is not None:
             self.sock.settimeout(_PATCH_SECONDS)
         return self.getresponse()
 
 
-def _decoded(content: bytes) -> Mapping[str, Any] | str:
+def _error_body(content: bytes) -> Mapping[str, Any] | str:
     """Return the body of an error response: the Status if it is a JSON object, else its text."""
     text = content.decode(errors="replace")
     try:

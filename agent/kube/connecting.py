@@ -21,7 +21,7 @@ def first_connection(connect: Callable[[], socket.socket], seconds: float) -> so
         TimeoutError: no attempt has ended after `seconds`.
     """
     results: queue.SimpleQueue[socket.socket | Exception] = queue.SimpleQueue()
-    decided = Lock()
+    first_to_finish = Lock()
 
     def attempt() -> None:
         """Connect once. Only the first attempt to end delivers its result; a later one closes its socket."""
@@ -30,7 +30,7 @@ def first_connection(connect: Callable[[], socket.socket], seconds: float) -> so
             result = connect()
         except Exception as error:  # noqa: BLE001 - the caller raises it
             result = error
-        if decided.acquire(blocking=False):
+        if first_to_finish.acquire(blocking=False):
             results.put(result)
         elif isinstance(result, socket.socket):
             result.close()
@@ -41,7 +41,7 @@ def first_connection(connect: Callable[[], socket.socket], seconds: float) -> so
         try:
             result = results.get(timeout=min(_NEXT_ATTEMPT, seconds))
         except queue.Empty:
-            if time.monotonic() >= deadline and decided.acquire(blocking=False):
+            if time.monotonic() >= deadline and first_to_finish.acquire(blocking=False):
                 raise TimeoutError("timed out") from None
             continue
         if isinstance(result, Exception):

@@ -79,8 +79,11 @@ def _own_modules() -> dict[str, bytes]:
         pending.append(name.rpartition(".")[0])
         if path := _source_of(name):
             source = path.read_bytes()
-            files[name.replace(".", "/") + ("/__init__.py" if path.stem == "__init__" else ".py")] = source
-            pending += (each for each in _imports(ast.parse(source)) if each.startswith("fivespot."))
+            suffix = "/__init__.py" if path.stem == "__init__" else ".py"
+            files[name.replace(".", "/") + suffix] = source
+            pending += (
+                imported for imported in _imports(ast.parse(source)) if imported.startswith("fivespot.")
+            )
     return files
 
 
@@ -106,15 +109,15 @@ def _imports(node: ast.AST) -> Iterator[str]:
 
 def _sources(package: str) -> Iterator[tuple[str, bytes]]:
     """Yield the path in the archive and the content of each source file of a package, without its tests."""
-    first = _source_of(package)
-    if first is None or first.suffix != ".py" or not first.is_file():
+    init_file = _source_of(package)
+    if init_file is None or init_file.suffix != ".py" or not init_file.is_file():
         raise FivespotError(
             f"the sources of the package {package} are missing; install 5-Spot again with pip"
         )
-    for path in first.parent.rglob("*.py"):
-        inside = path.relative_to(first.parent)
-        if "tests" not in inside.parts:
-            yield f"{package}/{inside.as_posix()}", path.read_bytes()
+    for path in init_file.parent.rglob("*.py"):
+        relative_path = path.relative_to(init_file.parent)
+        if "tests" not in relative_path.parts:
+            yield f"{package}/{relative_path.as_posix()}", path.read_bytes()
 
 
 def _licences(name: str) -> Iterator[tuple[str, bytes]]:
@@ -123,14 +126,14 @@ def _licences(name: str) -> Iterator[tuple[str, bytes]]:
     If a Linux distribution has removed these files, yield one with the licence's name from the metadata.
     """
     # In a checkout, the first one may be the build's egg-info, which has no licence.
-    found = list(metadata.distributions(name=name))
-    for distribution in found:
+    distributions = list(metadata.distributions(name=name))
+    for distribution in distributions:
         folder = f"licenses/{name}-{distribution.version}"
         if files := [file for file in distribution.files or () if _LICENCE.search(file.as_posix())]:
             yield from ((f"{folder}/{file.name}", file.read_binary()) for file in files)
             return
-    if not found:
+    if not distributions:
         raise FivespotError(f"the licence of {name} is missing; install 5-Spot again with pip")
-    fields = found[0].metadata
-    stated = fields.get_all("License-Expression") or fields.get_all("License") or ()
-    yield f"{folder}/LICENSE", "\n".join(stated).encode()
+    fields = distributions[0].metadata
+    licence_names = fields.get_all("License-Expression") or fields.get_all("License") or ()
+    yield f"{folder}/LICENSE", "\n".join(licence_names).encode()

@@ -52,32 +52,36 @@ def command(options: Options) -> None:
     node = _read_node(options)
     config: AgentConfig | FivespotError
     try:
-        config = _config(options, node)
+        config = _load_config(options, node)
     except FivespotError as error:
         config = error
     # The test of the configuration reports its problem. The others go on with the defaults.
-    usable = config if isinstance(config, AgentConfig) else AgentConfig()
+    usable_config = config if isinstance(config, AgentConfig) else AgentConfig()
     matches: dict[int, str] = {}
     tests = (
-        ("configuration", _configuration(options, config)),
-        ("processes", _processes(options, usable, node, matches)),
-        ("detector", _detector(options, usable)),
-        ("logind", _logind(usable)),
-        ("node", _node(options)),
-        ("load", _load(options, node)),
-        ("sleep lock", _sleep_lock(node)),
+        ("configuration", _test_configuration(options, config)),
+        ("processes", _test_processes(options, usable_config, node, matches)),
+        ("detector", _test_detector(options, usable_config)),
+        ("logind", _test_logind(usable_config)),
+        ("node", _test_node(options)),
+        ("load", _test_load(options, node)),
+        ("sleep lock", _test_sleep_lock(node)),
     )
-    failed = False
-    for name, lines in tests:
-        try:
-            for line in lines:
-                click.echo(f"ok      {name:<14} {line}")
-        except FivespotError as error:
-            failed = True
-            click.echo(f"FAILED  {name:<14} {error}")
-    for text in (*config_mistakes(usable), *_obstacles(options, usable, node, matches)):
+    passed = [_run_test(name, lines) for name, lines in tests]
+    for text in (*config_mistakes(usable_config), *_host_warnings(options, usable_config, node, matches)):
         click.echo(f"Warning: {text}", err=True)
-    sys.exit(1 if failed else 0)
+    sys.exit(0 if all(passed) else 1)
+
+
+def _run_test(name: str, lines: Iterator[str]) -> bool:
+    """Print the lines of a test, which runs while they are read. Return whether it has passed."""
+    try:
+        for line in lines:
+            click.echo(f"ok      {name:<14} {line}")
+    except FivespotError as error:
+        click.echo(f"FAILED  {name:<14} {error}")
+        return False
+    return True
 
 
 def as_installed(options: Options, unit: str) -> Options:
@@ -88,20 +92,22 @@ def as_installed(options: Options, unit: str) -> Options:
     given = [name.replace("_", "-") for name in attrs.fields_dict(Options) if is_given(name)]
     if os.environ.get("KUBECONFIG"):
         given.append("kubeconfig")
-    kept = kept_options(options_in(unit) or {}, given)
+    from_unit = kept_options(options_in(unit) or {}, given)
     return attrs.evolve(
         options,
         from_node=options.from_node or (follows_node(unit) and "config" not in given),
-        kubeconfig=kept.get("kubeconfig", options.kubeconfig),
-        node_name=kept.get("node-name", options.node_name),
-        skip_host_id_check=options.skip_host_id_check or "skip-host-id-check" in kept,
-        detector=next((it for it in Choice if it.value == kept.get("detector")), options.detector),
-        poll=options.poll or "poll" in kept,
-        load_cgroups=kept.get("load-cgroups", options.load_cgroups),
+        kubeconfig=from_unit.get("kubeconfig", options.kubeconfig),
+        node_name=from_unit.get("node-name", options.node_name),
+        skip_host_id_check=options.skip_host_id_check or "skip-host-id-check" in from_unit,
+        detector=next(
+            (choice for choice in Choice if choice.value == from_unit.get("detector")), options.detector
+        ),
+        poll=options.poll or "poll" in from_unit,
+        load_cgroups=from_unit.get("load-cgroups", options.load_cgroups),
     )
 
 
-def _config(options: Options, node: NodeState | None) -> AgentConfig:
+def _load_config(options: Options, node: NodeState | None) -> AgentConfig:
     """Return the program list to test: that of the file, or with --from-node that of the Node.
 
     Raise FivespotError if it is missing, empty or invalid.
@@ -113,7 +119,7 @@ def _config(options: Options, node: NodeState | None) -> AgentConfig:
     return parse_listed(node.config)
 
 
-def _configuration(options: Options, config: AgentConfig | FivespotError) -> Iterator[str]:
+def _test_configuration(options: Options, config: AgentConfig | FivespotError) -> Iterator[str]:
     """Yield the line of the test `configuration`, or raise the error from reading the configuration."""
     if isinstance(config, FivespotError):
         raise config
@@ -121,7 +127,7 @@ def _configuration(options: Options, config: AgentConfig | FivespotError) -> Ite
     yield f"{source} looks for {', '.join(config.causes)}"
 
 
-def _processes(
+def _test_processes(
     options: Options, config: AgentConfig, node: NodeState | None, matches: dict[int, str]
 ) -> Iterator[str]:
     """Yield the lines of the test `processes`. Add each matching pattern to `matches`, by process id.
@@ -133,12 +139,12 @@ def _processes(
     surveyed = survey(config, options.procfs)
     yield f"{counted(surveyed.processes, 'process', 'processes')} can be read"
     when = "when a loan begins" if node is not None and node.closed else "at once"
-    for each in surveyed.found:
-        if isinstance(each.answer, Hit):
-            matches[each.facts.pid] = each.answer.pattern
-            by = f" of {each.details.user}" if each.details else ""
+    for process in surveyed.found:
+        if isinstance(process.answer, Hit):
+            matches[process.facts.pid] = process.answer.pattern
+            of_user = f" of {process.details.user}" if process.details else ""
             yield (
-                f"{each.answer.pattern} runs now (process {each.facts.pid}{by}): "
+                f"{process.answer.pattern} runs now (process {process.facts.pid}{of_user}): "
                 f"`run` would request the machine back {when}"
             )
 
@@ -152,7 +158,7 @@ def _read_node(options: Options) -> NodeState | None:
         return None
 
 
-def _detector(options: Options, config: AgentConfig) -> Iterator[str]:
+def _test_detector(options: Options, config: AgentConfig) -> Iterator[str]:
     """Test that the agent can notice new programs, and yield how: by the kernel's events, or by polling."""
     interval = config.poll_interval.total_seconds()
     detector = open_detector(options.choice, options.procfs, interval)
@@ -160,7 +166,7 @@ def _detector(options: Options, config: AgentConfig) -> Iterator[str]:
     yield f"{detector.name}: {detector.reason}"
 
 
-def _logind(config: AgentConfig) -> Iterator[str]:
+def _test_logind(config: AgentConfig) -> Iterator[str]:
     """With `onUnlock`, test that logind's sessions can be read, and yield their count."""
     if UNLOCK not in config.triggers:
         return
@@ -169,7 +175,7 @@ def _logind(config: AgentConfig) -> Iterator[str]:
     yield session_count(sessions())
 
 
-def _obstacles(
+def _host_warnings(
     options: Options, config: AgentConfig, node: NodeState | None, matches: dict[int, str]
 ) -> list[str]:
     """Return the warnings of `check`: what would keep this host from being lent, or defeat `ownerFirst`.
@@ -183,7 +189,7 @@ def _obstacles(
     return [*obstacles(desk), *owner_first_warnings(options.procfs)]
 
 
-def _load(options: Options, node: NodeState | None) -> Iterator[str]:
+def _test_load(options: Options, node: NodeState | None) -> Iterator[str]:
     """With `onLoad`, measure the owner's load for a second, and yield it with its limit."""
     if node is None or node.load_limit is None:
         return
@@ -194,7 +200,7 @@ def _load(options: Options, node: NodeState | None) -> Iterator[str]:
     yield f"{groups}: {load_text(usage.used / usage.seconds, usage.seconds, node.load_limit)}"
 
 
-def _sleep_lock(node: NodeState | None) -> Iterator[str]:
+def _test_sleep_lock(node: NodeState | None) -> Iterator[str]:
     """If the Node asks for a sleep lock or a wake-up timer, test that logind grants the lock."""
     if node is None or not (lock_end(node) or node.wants_timer):
         return
@@ -205,7 +211,7 @@ def _sleep_lock(node: NodeState | None) -> Iterator[str]:
     yield f"logind grants it{battery}"
 
 
-def _node(options: Options) -> Iterator[str]:
+def _test_node(options: Options) -> Iterator[str]:
     """Test that the Node exists, is this host's, and would accept a request. Yield a line for each."""
     with closing(options.client()) as client:
         node = client.read()

@@ -29,23 +29,27 @@ def read_desk(procfs: Procfs, node: NodeState | None, matches: Mapping[int, str]
     `matches` has the entry of each process that matches, by its id.
     """
     now = datetime.now(UTC)
-    found = []
-    closed = Lid.OPEN
+    all_sessions = []
+    lid_state = Lid.OPEN
     with suppress(BusError):
-        found = sessions()
-        closed = lid()
-    at_screen = {it.uid for it in found if (it.is_graphical or it.is_local) and not it.has_ended}
-    programs, gnome = desktop_programs(procfs, at_screen)
+        all_sessions = sessions()
+        lid_state = lid()
+    uids_at_screen = {
+        session.uid
+        for session in all_sessions
+        if (session.is_graphical or session.is_local) and not session.has_ended
+    }
+    programs, gnome = desktop_programs(procfs, uids_at_screen)
     return Desk(
         now=now,
         node=node,
         on_unlock=on_unlock,
-        sessions=found,
+        sessions=all_sessions,
         programs=programs,
         gnome=gnome,
         matches=list(matches.values()),
         remote_desktops=remote_desktops(procfs, matches),
-        needed=needed_sleep(closed, on_battery=is_on_battery(power_supplies())),
+        needed=needed_sleep(lid_state, on_battery=is_on_battery(power_supplies())),
         has_alarm_clock=has_alarm_clock(),
         has_timer=next_alarm(node, now) is None or has_timer(),
         autosuspend_ignores_lock=_autosuspend_ignores_lock(procfs),
@@ -58,5 +62,5 @@ def _autosuspend_ignores_lock(procfs: Procfs) -> bool:
 
     It then ignores the agent's sleep lock, and suspends the host under its pods.
     """
-    is_told = b"5-Spot" in (read_file(Path(AUTOSUSPEND_CONFIG)) or b"")
-    return not is_told and any(host_processes(procfs, AUTOSUSPEND))
+    mentions_5spot = b"5-Spot" in (read_file(Path(AUTOSUSPEND_CONFIG)) or b"")
+    return not mentions_5spot and any(host_processes(procfs, AUTOSUSPEND))

@@ -14,7 +14,7 @@ from fivespot.adapters.node.weights import STATE
 from fivespot.adapters.options import is_given, setting
 from fivespot.agent.commands import run
 from fivespot.agent.commands.install.hidden_files import hidden_file_problem
-from fivespot.agent.commands.install.host_upkeep import manage
+from fivespot.agent.commands.install.host_upkeep import maintain_host_services
 from fivespot.agent.commands.options import config_option, while_labelled
 from fivespot.agent.commands.pack import IS_STATIC, own_file
 from fivespot.agent.config.file import parse_armed, read
@@ -53,9 +53,9 @@ _SERVICE_OPTIONS: Final = [it for it in run.command.params if it.opts[0].removep
 
 def _trigger_options(command: Callable[..., None]) -> Callable[..., None]:
     """Add a flag to `install` for each trigger that an installation can turn on, such as --on-unlock."""
-    for it in FLAG_TRIGGERS:
-        text = f"{it.event.capitalize()} takes the machine back, as with reclaim.{it.field}."
-        command = click.option(it.option, is_flag=True, help=f"{text} Writes {service.CONFIG}.")(command)
+    for trigger in FLAG_TRIGGERS:
+        text = f"{trigger.event.capitalize()} takes the machine back, as with reclaim.{trigger.field}."
+        command = click.option(trigger.option, is_flag=True, help=f"{text} Writes {service.CONFIG}.")(command)
     return command
 
 
@@ -123,9 +123,9 @@ def install_command(
     """
     if passed_on["detector"] == "pyroute2":
         raise click.UsageError("--detector is pyroute2, which the installed agent lacks; write netlink")
-    triggers = tuple([it for it in FLAG_TRIGGERS if passed_on.pop(it.key)])
+    triggers = tuple([trigger for trigger in FLAG_TRIGGERS if passed_on.pop(trigger.key)])
     flags = _service_options(passed_on)
-    written = _file_for(programs, triggers, from_cluster=from_cluster)
+    generated_config = _config_from_flags(programs, triggers, from_cluster=from_cluster)
     if kubeconfig and not Path(kubeconfig).is_absolute():
         raise click.UsageError(f"--kubeconfig is {kubeconfig}; write the whole path on the host, from /")
     if from_cluster:
@@ -135,60 +135,102 @@ def install_command(
             raise click.UsageError(
                 "with --from-cluster, set spec.reclaim.ownerFirst instead of --owner-first"
             )
-        manage(host_root, kubeconfig, node_name, option_words(flags))
+        maintain_host_services(host_root, kubeconfig, node_name, option_words(flags))
         return
-    text = written or (read(config) if is_given("config") else None)
-    options = flags | {name: it for name, it in (("kubeconfig", kubeconfig), ("node-name", node_name)) if it}
+    text = generated_config or (read(config) if is_given("config") else None)
+    options = dict(flags)
+    if kubeconfig:
+        options["kubeconfig"] = kubeconfig
+    if node_name:
+        options["node-name"] = node_name
+    if while_labelled:
+        options["while-labelled"] = ""
     given = Given(
         text=text,
-        is_generated=bool(written),
+        is_generated=bool(generated_config),
         default_text=read(config) if text is None and os.path.lexists(config) else None,
         owner_first=owner_first,
-        options=options | ({"while-labelled": ""} if while_labelled else {}),
+        options=options,
         # The proxy of an administrator's shell is not meant for the service.
         proxy=os.fsencode(proxy_file(os.environ) if while_labelled else ""),
     )
+    _install_on_host(host_root, given, config, while_labelled=while_labelled)
+
+
+def _install_on_host(host_root: str, given: Given, config_path: str, *, while_labelled: bool) -> None:
+    """Combine the given settings with the installed ones, install the result, and print the warnings."""
     program = own_file()
     with _on_host(host_root):
-        file = read_file(service.CONFIG)
+        installed_config = read_file(service.CONFIG)
         old = installed(
             service.installed_unit("/"),
-            file=file,
+            file=installed_config,
             last_list=read_copy(Path(COPY_PATH)).encode(),
             owner_first=service.OWNER_FIRST_UNIT.exists(),
             proxy=read_file(service.PROXY) or b"",
         )
-        new = next_installation(old, given, file)
-        doubts = config_mistakes(parse_armed(new.text, config)) if new.text is not None else []
-        foreign = foreign_program_warning(read_file(service.PROGRAM))
+        new = next_installation(old, given, installed_config)
+        mistakes = config_mistakes(parse_armed(new.text, config_path)) if new.text is not None else []
+        foreign_program = foreign_program_warning(read_file(service.PROGRAM))
         _install(new, program, may_wait=host_root != "/")
     # The pod's changes are those of the spec.
-    for warning in filter(
-        None, (*(losses(old, new) if old and not while_labelled else ()), foreign, *doubts)
-    ):
+    lost_settings = losses(old, new) if old and not while_labelled else ()
+    for warning in filter(None, (*lost_settings, foreign_program, *mistakes)):
         click.echo(f"Warning: {warning}", err=True)
 
 
 def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
     """Check the host, install the services, and print what runs now.
 
-    `program` is the content of the agent's executable. The checks refuse files that systemd would hide from
-    the service, and a folder in which another user could replace the program. With `may_wait`, a first
-    installation on a host without Python keeps its files, but still raises FivespotError.
+    `program` is the content of the agent's executable. With `may_wait`, a first installation on a host
+    without Python keeps its files, but still raises FivespotError.
     """
     flags = {name: value for name, value in new.options.items() if name != "while-labelled"}
     kubeconfig = flags.pop("kubeconfig", "")
     node_name = flags.pop("node-name", "")
     kubeconfigs = (kubeconfig,) if kubeconfig else KUBELET_KUBECONFIGS
-    found = next((path for path in kubeconfigs if Path(path).exists()), "")
-    missing = f"this host has no kubeconfig at {' or '.join(kubeconfigs)}"
-    if new.is_the_pods and not found:
-        raise FivespotError(f"{missing}; name the kubelet's kubeconfig with --kubeconfig")
-    if problem := hidden_file_problem([found] if found else kubeconfigs, new.text):
+    existing_kubeconfig = next((path for path in kubeconfigs if Path(path).exists()), "")
+    no_kubeconfig_text = f"this host has no kubeconfig at {' or '.join(kubeconfigs)}"
+    if new.is_the_pods and not existing_kubeconfig:
+        raise FivespotError(f"{no_kubeconfig_text}; name the kubelet's kubeconfig with --kubeconfig")
+    _check_files_visible([existing_kubeconfig] if existing_kubeconfig else kubeconfigs, new.text)
+    _check_program_folder()
+    unit = agent_unit(
+        kubeconfig=kubeconfig,
+        node_name=node_name,
+        leaves_with=existing_kubeconfig if new.is_the_pods else "",
+        flags=option_words(flags),
+        proxy=bool(new.proxy),
+        follows=new.text is None,
+    )
+    try:
+        wait_reason = installer.install(
+            program, new.text, unit, owner_first=new.owner_first, proxy=new.proxy, may_wait=may_wait
+        )
+    except KeyboardInterrupt:
+        click.echo("\nThe services and their files are as before.", err=True, nl=False)
+        raise
+    if wait_reason:
+        raise FivespotError(
+            f"{service.UNIT_NAME} is installed, but starts only when it finds a Python: {wait_reason}. "
+            "Its files stay; `uninstall` with the same --host-root removes them"
+        )
+    _print_running_services(new)
+    if not existing_kubeconfig:
+        click.echo(f"the agent waits for the next join: {no_kubeconfig_text}")
+
+
+def _check_files_visible(kubeconfigs: Sequence[str], config_text: bytes | None) -> None:
+    """Refuse files that systemd would hide from the service. Only warn if a drop-in may change that."""
+    if problem := hidden_file_problem(kubeconfigs, config_text):
         if not service.has_own_view():
             raise FivespotError(f"{problem}. Nothing was changed")
         click.echo(f"Warning: unless a drop-in of the unit allows it, {problem}", err=True)
-    if folder := installer.open_folder():
+
+
+def _check_program_folder() -> None:
+    """Refuse a folder in which another user could replace the program."""
+    if folder := installer.unsafe_program_folder():
         problem = (
             f"a user other than root can replace {service.PROGRAM} through {folder}; "
             f"run `chown root {folder}` and `chmod go-w {folder}`"
@@ -197,26 +239,9 @@ def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
         if not IS_STATIC:
             raise FivespotError(f"{problem}. Nothing was changed")
         click.echo(f"Warning: {problem}", err=True)
-    unit = agent_unit(
-        kubeconfig=kubeconfig,
-        node_name=node_name,
-        leaves_with=found if new.is_the_pods else "",
-        flags=option_words(flags),
-        proxy=bool(new.proxy),
-        follows=new.text is None,
-    )
-    try:
-        waits = installer.install(
-            program, new.text, unit, owner_first=new.owner_first, proxy=new.proxy, may_wait=may_wait
-        )
-    except KeyboardInterrupt:
-        click.echo("\nThe services and their files are as before.", err=True, nl=False)
-        raise
-    if waits:
-        raise FivespotError(
-            f"{service.UNIT_NAME} is installed, but starts only when it finds a Python: {waits}. "
-            "Its files stay; `uninstall` with the same --host-root removes them"
-        )
+
+
+def _print_running_services(new: Installation) -> None:
     source = (
         "its ScheduledMachine names; `5spot-agent status` shows the list"
         if new.text is None
@@ -227,8 +252,6 @@ def _install(new: Installation, program: bytes, *, may_wait: bool) -> None:
         click.echo(
             f"{service.OWNER_FIRST_UNIT.name} runs, and gives the owner's processes precedence over pods"
         )
-    if not found:
-        click.echo(f"the agent waits for the next join: {missing}")
 
 
 @click.command("uninstall", short_help="Remove the services, and undo their changes.")
@@ -244,7 +267,9 @@ def uninstall_command(host_root: str) -> None:
         )
 
 
-def _file_for(programs: Sequence[str], triggers: tuple[Trigger, ...], *, from_cluster: bool) -> bytes:
+def _config_from_flags(
+    programs: Sequence[str], triggers: tuple[Trigger, ...], *, from_cluster: bool
+) -> bytes:
     """Return the `reclaim.toml` that --program and flags such as --on-unlock describe; empty without them.
 
     Raise UsageError if an entry is invalid, or if --config or --from-cluster names another list.
@@ -272,11 +297,11 @@ def _service_options(values: dict[str, Any]) -> dict[str, str]:
 
     Only those that a flag or a variable has set are returned, so that a default replaces no installed option.
     """
-    return {
-        name.replace("_", "-"): "" if value is True else str(value)
-        for name, value in values.items()
-        if value is not False and is_given(name)
-    }
+    options = {}
+    for name, value in values.items():
+        if value is not False and is_given(name):
+            options[name.replace("_", "-")] = "" if value is True else str(value)
+    return options
 
 
 @contextmanager

@@ -17,13 +17,13 @@ def hidden_file_problem(kubeconfigs: Sequence[str], text: bytes | None) -> str:
 
     The service needs one of the `kubeconfigs`, the files that it names, and the program list `text`.
     """
-    for path, what, remedy in _needed(kubeconfigs, text):
+    for path, what, remedy in _needed_files(kubeconfigs, text):
         if folder := _hiding_folder(path):
             return f"the service cannot read {what}, because systemd hides {folder} from it; {remedy}"
     return ""
 
 
-def _needed(kubeconfigs: Sequence[str], text: bytes | None) -> Iterator[tuple[str, str, str]]:
+def _needed_files(kubeconfigs: Sequence[str], text: bytes | None) -> Iterator[tuple[str, str, str]]:
     """Yield each file that the service needs: its path, its description, and the remedy if it is hidden."""
     for path in kubeconfigs:
         remedy = f"copy it to a folder such as {CONFIG.parent}, and name the copy"
@@ -43,12 +43,15 @@ def _named_files(kubeconfig: str) -> Iterator[tuple[str, str]]:
     """
     with suppress(NoCluster):
         merged = merge([kubeconfig], Files())
-        context = merged.contexts.get(merged.current or min(merged.contexts, default=""), Entry())
+        context_name = merged.current or min(merged.contexts, default="")
+        context = merged.contexts.get(context_name, Entry())
         cluster = merged.clusters.get(context.text("cluster"), Entry())
         user = merged.users.get(context.text("user"), Entry())
         fields = {"certificate-authority": cluster, "client-certificate": user, "client-key": user}
         # Without its file, the agent uses the token itself.
-        for field, entry in (fields if user.text("token") else {**fields, "tokenFile": user}).items():
+        if not user.text("token"):
+            fields["tokenFile"] = user
+        for field, entry in fields.items():
             if path := entry.path(field):
                 yield field, str(path)
 
@@ -58,4 +61,4 @@ def _hiding_folder(path: str) -> str:
     visited: list[bytes] = []
     real_path(os.fsencode(path), b"", visited.append)
     # /home may be a link to /var/home.
-    return next((it for it in HIDDEN_FOLDERS if real_path(os.fsencode(it), b"") in visited), "")
+    return next((folder for folder in HIDDEN_FOLDERS if real_path(os.fsencode(folder), b"") in visited), "")

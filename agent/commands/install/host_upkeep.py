@@ -22,7 +22,7 @@ _BY_HAND: Final = (
 )
 
 
-def manage(host_root: str, kubeconfig: str | None, node_name: str, flags: list[str]) -> None:
+def maintain_host_services(host_root: str, kubeconfig: str | None, node_name: str, flags: list[str]) -> None:
     """Keep the service as the cluster configures it, and repair it once a minute. It never returns.
 
     The service removes itself when the Node loses its label, because this pod may have ended by then.
@@ -30,10 +30,11 @@ def manage(host_root: str, kubeconfig: str | None, node_name: str, flags: list[s
     an installation by hand alone. `flags` are further options for `install`.
     """
     telemetry = Telemetry(as_json=not sys.stderr.isatty())
-    install = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled", *flags]
-    install += ["--kubeconfig", kubeconfig] if kubeconfig else []
+    install_arguments = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled", *flags]
+    if kubeconfig:
+        install_arguments += ["--kubeconfig", kubeconfig]
     # Always install once at the start: this pod may have a new version of the agent.
-    installed = None
+    applied_setup = None
     stamps = None
     for setup in host_setups(functools.partial(find_access, None), node_name, telemetry):
         by_hand = is_by_hand(service.installed_unit(host_root))
@@ -41,17 +42,18 @@ def manage(host_root: str, kubeconfig: str | None, node_name: str, flags: list[s
         if by_hand:
             continue
         armed = parse(setup.text).armed
-        if setup == installed:
-            if not armed or (
-                stamps == _stamps(host_root) and service.is_running(host_root, owner_first=setup.owner_first)
-            ):
+        if setup == applied_setup:
+            if not armed:
+                continue
+            are_files_unchanged = stamps == _stamps(host_root)
+            if are_files_unchanged and service.is_running(host_root, owner_first=setup.owner_first):
                 continue
             telemetry.log(
                 "warning", "a service of the agent was stopped, changed or removed; installing it again"
             )
         options = ["--owner-first"] if setup.owner_first else []
-        _call_itself([*install, *options] if armed else ["uninstall"], host_root, setup.text)
-        installed = setup
+        _call_itself([*install_arguments, *options] if armed else ["uninstall"], host_root, setup.text)
+        applied_setup = setup
         stamps = _stamps(host_root)
 
 
