@@ -66,18 +66,21 @@ class Answers:
 
     def serve(self, server: socket.socket) -> None:
         """Start a thread that serves the socket."""
-        Thread(target=local_socket.serve, args=(server, self._encoded), name="owner", daemon=True).start()
+        thread = Thread(
+            target=local_socket.serve, args=(server, self._answer_as_json), name="owner", daemon=True
+        )
+        thread.start()
 
     def answer(self, question: bytes, caller: Caller) -> CommandReply:
         """Handle one command from the socket, and return the reply.
 
         The state files are written first, so that what the reply confirms outlasts a restart of the agent.
         """
-        answer = self._status() if question == STATUS else self._change(question, caller)
+        reply = self._answer_status() if question == STATUS else self._answer_request(question, caller)
         self._daemon.flush()
-        return answer
+        return reply
 
-    def _with_commands(self, answer: CommandReply, loan: Loan) -> CommandReply:
+    def _with_commands_to_end_pods(self, answer: CommandReply, loan: Loan) -> CommandReply:
         """Append the commands that end the pods by hand, if the request has waited too long.
 
         They come after all other lines, because a script may read those by position.
@@ -90,54 +93,65 @@ class Answers:
         commands = ending_lines(kubelet.host_processes(self._procfs), kubelet.enabled_service())
         return CommandReply(answer.ok, [*answer.lines, *commands])
 
-    def _encoded(self, question: bytes, caller: Caller) -> bytes:
+    def _answer_as_json(self, question: bytes, caller: Caller) -> bytes:
         """Handle one command from the socket, and return the reply as the JSON that the client expects."""
         return json.dumps(self.answer(question, caller)).encode()
 
-    def _status(self) -> CommandReply:
+    def _answer_status(self) -> CommandReply:
         """Return the reply to `5spot-agent status`, after a new read of the Node."""
-        loan = self._loan_after(StatusAsked())
+        loan = self._send_and_read_loan(StatusAsked())
         lines = status_of(self._store.state, self._store.clocks(), loan)
-        return self._with_commands(CommandReply(ok=True, lines=lines), loan)
+        return self._with_commands_to_end_pods(CommandReply(ok=True, lines=lines), loan)
 
-    def _change(self, question: bytes, caller: Caller) -> CommandReply:
-        """Handle `request`, `request --until` or `request --cancel`, if the caller is allowed to.
+    def _answer_request(self, question: bytes, caller: Caller) -> CommandReply:
+        """Handle `request`, `request --until` or `request --cancel`, or log why it is refused.
 
-        Allowed are root, the members of `request_group`, and the user at the screen, but no process in a pod.
-        A refusal is logged. `question` is the verb, which for --until is followed by the end in Unix seconds.
+        `question` is the verb, which for --until is followed by the end in Unix seconds.
         """
-        verb, _, seconds = question.partition(b" ")
-        if question not in {REQUEST, CANCEL} and not (verb == KEEP and seconds.isdigit()):
+        verb, _, end_seconds = question.partition(b" ")
+        is_known = question in {REQUEST, CANCEL} or (verb == KEEP and end_seconds.isdigit())
+        if not is_known:
             return CommandReply(ok=False, lines=["The running agent does not know this command."])
         group = self._store.state.scans.config.request_group
-        facts = Procfs().read(caller.pid)
-        asker = Asker(caller.uid, is_privileged=caller.uid == 0 or caller.is_in(group))
-        allowed = asker.is_privileged or self._desk_user.has_uid(caller.uid, _ANSWER_TIMEOUT)
-        refused = by_hand.refusal(facts, is_allowed=allowed, group=group)
-        until = from_seconds(min(int(seconds or 0), LAST_SECOND))
-        if verb == KEEP and not refused and (problem := why_not_until(until, self._store.clocks().now)):
-            refused = f"--until is refused: {problem}."
-        if refused:
-            self._telemetry.log("warning", f"refused {_COMMANDS[verb]}: {refused}", uid=caller.uid)
-            return CommandReply(ok=False, lines=[refused])
+        asker, refusal = self._authorize(caller, group)
+        until = from_seconds(min(int(end_seconds or 0), LAST_SECOND))
+        if verb == KEEP and not refusal:
+            problem = why_not_until(until, self._store.clocks().now)
+            if problem:
+                refusal = f"--until is refused: {problem}."
+        if refusal:
+            self._telemetry.log("warning", f"refused {_COMMANDS[verb]}: {refusal}", uid=caller.uid)
+            return CommandReply(ok=False, lines=[refusal])
         if question == REQUEST:
-            loan = self._loan_after(HostRequested(caller.uid))
-            return self._with_commands(by_hand.answer_to_request(loan), loan)
-        return self._cancel(asker, group) if question == CANCEL else self._keep(until, asker, group)
+            loan = self._send_and_read_loan(HostRequested(caller.uid))
+            return self._with_commands_to_end_pods(by_hand.answer_to_request(loan), loan)
+        if question == CANCEL:
+            return self._answer_cancel(asker, group)
+        return self._answer_until(until, asker, group)
 
-    def _cancel(self, asker: Asker, group: str) -> CommandReply:
+    def _authorize(self, caller: Caller, group: str) -> tuple[Asker, str]:
+        """Return who the caller is, and why it may not run `request`; an empty text if it may.
+
+        Allowed are root, the members of `group`, and the user at the screen, but no process in a pod.
+        """
+        process = Procfs().read(caller.pid)
+        asker = Asker(caller.uid, is_privileged=caller.uid == 0 or caller.is_in(group))
+        is_allowed = asker.is_privileged or self._desk_user.has_uid(caller.uid, _ANSWER_TIMEOUT)
+        return asker, by_hand.refusal(process, is_allowed=is_allowed, group=group)
+
+    def _answer_cancel(self, asker: Asker, group: str) -> CommandReply:
         """Handle `request --cancel`, and return the reply. It fails if another user still keeps the host.
 
         The Node is read first, so that the reply can say whether there was a keep. `group` is the Unix group
         that may cancel another user's keep.
         """
-        before = self._loan_after(StatusAsked())
-        author, loan = self._request_keep(CANCELLED, asker)
-        if author is not None:
-            return by_hand.answer_to_overruled(author, group)
-        return by_hand.answer_to_cancel(before, loan)
+        loan_before = self._send_and_read_loan(StatusAsked())
+        overruled_by, loan = self._request_keep(CANCELLED, asker)
+        if overruled_by is not None:
+            return by_hand.answer_to_overruled(overruled_by, group)
+        return by_hand.answer_to_cancel(loan_before, loan)
 
-    def _keep(self, until: datetime, asker: Asker, group: str) -> CommandReply:
+    def _answer_until(self, until: datetime, asker: Asker, group: str) -> CommandReply:
         """Handle `request --until`, and return the reply. It fails if another user keeps the host for longer.
 
         `group` is the Unix group that may shorten another user's keep. On a host that is in no cluster and
@@ -146,14 +160,14 @@ class Answers:
         was_kept = own_end(self._store.state, self._store.clocks()) is not None
         if was_kept and not asker.is_privileged:
             # An administrator may just have removed the other user's end from the Node.
-            self._loan_after(StatusAsked())
-        author, loan = self._request_keep(until, asker)
-        if author is not None:
-            return by_hand.answer_to_overruled(author, group)
+            self._send_and_read_loan(StatusAsked())
+        overruled_by, loan = self._request_keep(until, asker)
+        if overruled_by is not None:
+            return by_hand.answer_to_overruled(overruled_by, group)
         if by_hand.has_nothing_to_keep(loan, was_kept=was_kept):
             self._store.send(KeepRequested(CANCELLED, asker))
             loan = attrs.evolve(loan, waiting_until=None)
-        return self._with_commands(by_hand.answer_to_until(loan), loan)
+        return self._with_commands_to_end_pods(by_hand.answer_to_until(loan), loan)
 
     def _request_keep(self, until: datetime, asker: Asker) -> tuple[int | None, Loan]:
         """Keep the host until `until`, or cancel if that has passed. Wait briefly for the write to the Node.
@@ -161,13 +175,13 @@ class Answers:
         Return the uid of another user who keeps the host for longer, or None, and the state of the loan.
         """
         sent = self._store.send_and_sync(KeepRequested(until, asker), _ANSWER_TIMEOUT)
-        return sent.state.keeping.overruled_by, self._loan_since(sent.at)
+        return sent.state.keeping.overruled_by, self._current_loan(sent.at)
 
-    def _loan_after(self, event: Event) -> Loan:
+    def _send_and_read_loan(self, event: Event) -> Loan:
         """Send an event to the decision, wait briefly for a new read of the Node, and return the loan."""
-        return self._loan_since(self._store.send_and_sync(event, _ANSWER_TIMEOUT).at)
+        return self._current_loan(self._store.send_and_sync(event, _ANSWER_TIMEOUT).at)
 
-    def _loan_since(self, asked_at: float) -> Loan:
+    def _current_loan(self, asked_at: float) -> Loan:
         """Return the state of the loan, for a command that arrived at the uptime `asked_at`.
 
         Without a Node, also look for a kubelet or a pod. Pods can run without a Node after a failed reset, or

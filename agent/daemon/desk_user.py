@@ -2,20 +2,24 @@
 
 from contextlib import suppress
 from threading import Lock, Thread
+from typing import NamedTuple
 
 from fivespot.core.agent.owner.sessions import Session, is_at_desk
+
+
+class _LogindCall(NamedTuple):
+    """A thread that calls logind, and the list that it fills."""
+
+    thread: Thread
+    sessions: list[Session]
 
 
 class DeskUser:
     """Asks logind who is logged in at the screen. Concurrent callers share one call of logind."""
 
     def __init__(self) -> None:
-        """Prepare to read the user at the screen from logind.
-
-        `_call` is the thread of the latest call, and the list of sessions that it fills.
-        """
         self._lock = Lock()
-        self._call: tuple[Thread, list[Session]] | None = None
+        self._latest_call: _LogindCall | None = None
 
     def has_uid(self, uid: int, seconds: float) -> bool | None:
         """Whether this user has the active local session; None if logind does not answer in time.
@@ -23,20 +27,26 @@ class DeskUser:
         That user may run `5spot-agent request`. Concurrent callers share one call, so a logind that hangs
         costs only one thread.
         """
+        call = self._running_or_new_call()
+        call.thread.join(seconds)
+        if call.thread.is_alive():
+            return None
+        return is_at_desk(uid, call.sessions)
+
+    def _running_or_new_call(self) -> _LogindCall:
         with self._lock:
-            if self._call is None or not self._call[0].is_alive():
-                found: list[Session] = []
-                self._call = Thread(target=_read, args=(found,), name="sessions", daemon=True), found
-                self._call[0].start()
-            thread, found = self._call
-        thread.join(seconds)
-        return None if thread.is_alive() else is_at_desk(uid, found)
+            if self._latest_call is None or not self._latest_call.thread.is_alive():
+                sessions: list[Session] = []
+                thread = Thread(target=_read_sessions_into, args=(sessions,), name="sessions", daemon=True)
+                self._latest_call = _LogindCall(thread, sessions)
+                thread.start()
+            return self._latest_call
 
 
-def _read(found: list[Session]) -> None:
-    """Add logind's sessions to `found`; none if logind cannot be reached."""
+def _read_sessions_into(result: list[Session]) -> None:
+    """Add logind's sessions to `result`; none if logind cannot be reached."""
     from fivespot.adapters.node.bus import BusError  # noqa: PLC0415 - saves memory
     from fivespot.adapters.node.logind import sessions  # noqa: PLC0415
 
     with suppress(BusError):
-        found.extend(sessions())
+        result.extend(sessions())

@@ -30,25 +30,22 @@ class StateStore:
     def __init__(
         self, state: AgentState, enqueue: Callable[[Action], None], clocks: Callable[[], Clocks]
     ) -> None:
-        """Hold the agent's state, which all threads change through `send`.
-
-        `enqueue` hands a decided action to the thread that performs it. It runs under the lock, so it must
-        not wait. `clocks` reads the host's clocks.
-        """
+        """Hold the agent's state, which all threads change through `send`. `enqueue` runs under the lock."""
         self.state = state
         """Any thread may read it: it is replaced, and never changed."""
         self.clocks = clocks
         self._enqueue = enqueue
-        self._changed = Condition()
+        self._state_changed = Condition()
+        """Its lock is reentrant: `send_and_sync` holds it while it calls `send`."""
 
     def send(self, event: Event) -> AgentState:
         """Run the decision for an event, enqueue its actions, and return the new state."""
-        with self._changed:
+        with self._state_changed:
             self.state, actions = step(self.state, event, self.clocks())
             # Under the lock, so that each thread gets its actions in the order of their decisions.
             for action in actions:
                 self._enqueue(action)
-            self._changed.notify_all()
+            self._state_changed.notify_all()
             return self.state
 
     def send_and_sync(self, event: Event, seconds: float) -> SentEvent:
@@ -57,7 +54,9 @@ class StateStore:
         A sync is one round of API calls for the Node, so a user's command gets a current reply. Return the
         uptime of the event, and the state right after it.
         """
-        with self._changed:
-            sent = SentEvent(at=self.clocks().uptime, state=self.send(event))
-            self._changed.wait_for(lambda: is_fresh(self.state, sent.at), seconds)
-        return sent
+        with self._state_changed:
+            sent_at = self.clocks().uptime
+            state_after_event = self.send(event)
+            # Waiting releases the lock, so that the results of the sync can be sent.
+            self._state_changed.wait_for(lambda: is_fresh(self.state, sent_at), seconds)
+        return SentEvent(at=sent_at, state=state_after_event)

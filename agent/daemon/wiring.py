@@ -87,17 +87,18 @@ class Daemon:
         """
         client = around.new_client()
         telemetry = around.telemetry
-        file = None if settings.list_file is None else ListFile(settings.list_file)
-        first = start(
+        list_file = None if settings.list_file is None else ListFile(settings.list_file)
+        initial = start(
             settings,
             around.clocks(),
             node_name=client.name,
-            listed=read_copy(around.files.list_copy) if file is None else file.load(),
+            listed=read_copy(around.files.list_copy) if list_file is None else list_file.load(),
             waiting=around.files.read_matches(),
             keep=None if settings.dry_run else around.files.read_keep(),
         )
-        self.store = StateStore(first.state, self._enqueue, around.clocks)
+        self.store = StateStore(initial.state, self._enqueue, around.clocks)
         send = self.store.send
+
         self._node = new_queue("node", functools.partial(call_node, client), send)
         self._sleep_lock = new_queue("sleep lock", LockHolder(around.supplies).perform, send)
         self._delay_lock = new_queue("delay lock", DelayLock(send, around.supplies).perform, send)
@@ -106,14 +107,16 @@ class Daemon:
         self._log = new_queue("log", functools.partial(log_or_exit, telemetry), send)
         self._removal = new_queue("removal", KubernetesSearch(around.procfs).perform, send)
         self._ticks: SimpleQueue[actions.ScheduleTick] = SimpleQueue()
-        for action in first.actions:
+        for action in initial.actions:
             self._enqueue(action)
         self.flush()
+
+        # Last, the monitors that send the events.
         memory = MemoryMonitor(
             self.store, around.new_client(), around.owner_first_dir, around.own_pods, telemetry
         )
         host = HostMonitor(SessionMonitor(send), memory, around.processor_times)
-        self.watcher = Watcher(self.store, file, around.procfs, around.choice, host, telemetry)
+        self.watcher = Watcher(self.store, list_file, around.procfs, around.choice, host, telemetry)
 
     def run(self) -> NoReturn:
         """Run until an exception, such as the SystemExit of a signal."""

@@ -22,11 +22,7 @@ class ActionQueue(Generic[A]):
     def __init__(
         self, name: str, perform: Callable[[A], Event | None], send: Callable[[Event], object]
     ) -> None:
-        """Create a queue whose own thread, called `name`, performs actions in order, so that no caller waits.
-
-        `perform` does one action, and `send` takes its result unless that is None. The thread starts with the
-        first action, which saves memory.
-        """
+        """Create the queue, without starting its thread."""
         self._perform = perform
         self._send = send
         self._queue: SimpleQueue[A | threading.Event] = SimpleQueue()
@@ -40,16 +36,19 @@ class ActionQueue(Generic[A]):
 
     def flush(self, seconds: float) -> None:
         """Wait at most `seconds` until the actions so far are performed."""
-        if self._thread.ident is not None:
-            reached = threading.Event()
-            self._queue.put(reached)
-            reached.wait(seconds)
+        if self._thread.ident is None:
+            return  # no action has started the thread yet
+        flushed = threading.Event()
+        self._queue.put(flushed)
+        flushed.wait(seconds)
 
     def _run(self) -> None:
-        """Perform the queued actions, and send their results. A `threading.Event` is a mark of `flush`."""
+        """Perform the queued actions, and send their results."""
         while True:
             item = self._queue.get()
             if isinstance(item, threading.Event):
-                item.set()
-            elif (result := self._perform(item)) is not None:
+                item.set()  # `flush` waits for this
+                continue
+            result = self._perform(item)
+            if result is not None:
                 self._send(result)

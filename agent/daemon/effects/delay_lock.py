@@ -23,39 +23,37 @@ class DelayLock:
     def __init__(
         self, send: Callable[[Event], object], supplies: Callable[[], Iterable[Mapping[str, str]]]
     ) -> None:
-        """Prepare to hold logind's lock that delays a suspend and a shutdown until the pods have ended.
-
-        `send` gets logind's signals about these as events. `supplies` reads the power supplies, so that an
-        event can say whether the host is on battery.
-        """
+        """Start without a lock, and without a subscription to logind's signals."""
         self._send = send
         self._supplies = supplies
-        self._lock: Inhibitor | None = None
-        self._is_following = False
+        self._inhibitor: Inhibitor | None = None
+        self._is_subscribed = False
 
     def perform(self, call: SetDelayLock) -> DelayLockAnswered:
         """Take or release logind's lock that delays a suspend and a shutdown, and return the result.
 
         Subscribe to logind's signals first, so that none is missed.
         """
-        if self._lock is not None:
-            self._lock.close()
-            self._lock = None
+        if self._inhibitor is not None:
+            self._inhibitor.close()
+            self._inhibitor = None
         if not call.held:
             return DelayLockAnswered()
         from fivespot.adapters.node import sleep  # noqa: PLC0415 - saves memory
 
         try:
-            if not self._is_following:
+            if not self._is_subscribed:
                 signals = sleep.stop_signals()
-                self._is_following = True
-                threading.Thread(target=self._follow, args=(signals,), name="stops", daemon=True).start()
-            self._lock = sleep.delay_stops()
+                self._is_subscribed = True
+                threading.Thread(
+                    target=self._forward_signals, args=(signals,), name="stops", daemon=True
+                ).start()
+            self._inhibitor = sleep.delay_stops()
         except FivespotError as error:
             return DelayLockAnswered(str(error))
         return DelayLockAnswered()
 
-    def _follow(self, signals: Iterator["StopSignal"]) -> None:
+    def _forward_signals(self, signals: Iterator["StopSignal"]) -> None:
         """Send an event when logind begins or ends a suspend or a shutdown. This runs in a thread of its own.
 
         When the connection ends, send `StopSignalsLost`. The next lock then subscribes again.
@@ -67,5 +65,5 @@ class DelayLock:
                     self._send(StopAnnounced(is_sleep=signal.is_sleep, on_battery=on_battery))
                 else:
                     self._send(StopEnded())
-        self._is_following = False
+        self._is_subscribed = False
         self._send(StopSignalsLost())

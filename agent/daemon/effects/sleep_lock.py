@@ -35,13 +35,13 @@ class LockHolder:
             case ReadPower():
                 return self._read_power(with_sessions=call.with_sessions)
             case ReleaseLock():
-                self._replace(None)
+                self._replace_lock(None)
                 return None
             case TakeLock():
                 try:
-                    self._replace(sleep.block_sleep(call.reason, blocks_idle=call.blocks_idle))
+                    self._replace_lock(sleep.block_sleep(call.reason, blocks_idle=call.blocks_idle))
                 except FivespotError as error:
-                    self._replace(None)
+                    self._replace_lock(None)
                     return LockAnswered(str(error))
                 return LockAnswered()
             case Suspend():
@@ -51,7 +51,7 @@ class LockHolder:
                     return SuspendAnswered(str(error))
                 return SuspendAnswered()
 
-    def _replace(self, lock: "Inhibitor | None") -> None:
+    def _replace_lock(self, lock: "Inhibitor | None") -> None:
         """Release the present sleep lock, and keep `lock`. The new one is taken first, so there is no gap."""
         if self._lock is not None:
             self._lock.close()

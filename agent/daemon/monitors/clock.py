@@ -25,13 +25,13 @@ def send_ticks(store: StateStore, scheduled: SimpleQueue[ScheduleTick]) -> NoRet
     After a tick, the next one comes within `_LONGEST_WAIT` unless another time is scheduled. So a sleep lock
     also ends if all other threads hang.
     """
-    due_at = 0.0
+    next_tick_at = 0.0
     while True:
         uptime = store.clocks().uptime
-        if uptime >= due_at:
-            due_at = uptime + _LONGEST_WAIT
+        if uptime >= next_tick_at:
+            next_tick_at = uptime + _LONGEST_WAIT
             store.send(Tick())
         try:
-            due_at = scheduled.get(timeout=due_at - uptime).uptime
+            next_tick_at = scheduled.get(timeout=next_tick_at - uptime).uptime
         except Empty:
             continue

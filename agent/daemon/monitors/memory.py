@@ -19,9 +19,9 @@ from fivespot.core.agent.events import ShortageRead
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.resources.own_pods import ListSchedule, OwnPods
 
-_CHECK: Final = 0.2
+_POLL_INTERVAL: Final = 0.2
 """Seconds between two reads of the shortage report. A Job counts a pod a second or two after its end."""
-_IDLE_CHECK: Final = 2.0
+_IDLE_POLL_INTERVAL: Final = 2.0
 """Seconds between two such reads while the host is not lent."""
 _PART: Final = "own pods"
 
@@ -43,66 +43,63 @@ class MemoryMonitor:
     def __init__(
         self, store: StateStore, client: NodeClient, folder: Path, file: Path, telemetry: Telemetry
     ) -> None:
-        """Prepare the exchange of files with the service `owner-first`, which has no network.
-
-        `client` lists the Node's DaemonSet and static pods, which are written to `file`. The service's report
-        of a memory shortage is read from its state `folder`, and sent to `store` for the heartbeat. The
-        thread starts only when there is a Node and that folder.
-        """
+        """Prepare the thread. It starts only when there is a Node, and `folder` exists."""
         self._store = store
         self._client = client
         self._folder = folder
         self._file = file
         self._telemetry = telemetry
         self._node: NodeState | None = None
-        self._loan: str | None = None
-        """The Node's `loan_id`; None without a Node, or without the unit."""
-        self._changed = Event()
+        self._loan_id: str | None = None
+        """Empty while the Node is closed; None without a Node, or without the folder of `owner-first`."""
+        self._loan_changed = Event()
         self._schedule = ListSchedule()
-        self._words = ""
+        self._last_shortage = ""
         self._thread = Thread(target=self._run, name="memory", daemon=True)
 
     def is_owner_first(self) -> bool:
         """Whether `owner-first` gives the owner precedence over the pods now."""
-        return self._has_unit() and in_force(self._folder)
+        return self._has_state_folder() and in_force(self._folder)
 
     def check(self, node: NodeState | None) -> None:
-        """Tell the thread if the Node's loan has changed. During a loan, also read the shortage report.
+        """Wake the memory thread if the loan has changed. During a loan, also read the shortage report.
 
-        The thread reads that report too, but it may be waiting for a list of pods.
-        The thread then lists the Node's pods again. The report is that of `owner-first`, about the host's
-        memory.
+        The watcher's thread calls this. The memory thread reads that report too, but it may be waiting for a
+        list of pods.
         """
         if node is not self._node:
             self._node = node
-            self._follow(node.loan_id if node is not None and self._has_unit() else None)
-        if self._loan:
+            if node is not None and self._has_state_folder():
+                self._set_loan_id(node.loan_id)
+            else:
+                self._set_loan_id(None)
+        if self._loan_id:
             self._read_shortage()
 
-    def _has_unit(self) -> bool:
+    def _has_state_folder(self) -> bool:
         """Whether the state folder of `owner-first` exists, and this user may enter it."""
         return os.access(f"{self._folder}/.", os.X_OK)
 
-    def _follow(self, loan: str | None) -> None:
+    def _set_loan_id(self, loan_id: str | None) -> None:
         """If the loan has changed, wake or start the thread, so that it lists the pods again."""
-        if loan == self._loan:
+        if loan_id == self._loan_id:
             return
-        self._loan = loan
-        self._changed.set()
+        self._loan_id = loan_id
+        self._loan_changed.set()
         if self._thread.ident is None:
             self._thread.start()
 
     def _read_shortage(self) -> str:
         """Return the shortage report of `owner-first`, and send it as an event if it has changed."""
-        words = read_shortage(self._folder / SHORTAGE)
-        if words != self._store.state.heartbeats.shortage:
-            self._store.send(ShortageRead(words))
-        return words
+        shortage = read_shortage(self._folder / SHORTAGE)
+        if shortage != self._store.state.heartbeats.shortage:
+            self._store.send(ShortageRead(shortage))
+        return shortage
 
     def _run(self) -> None:
         """Keep exchanging files with `owner-first`: often during a loan, and at once when it changes."""
         while True:
-            self._changed.wait(_CHECK if self._loan else _IDLE_CHECK)
+            self._loan_changed.wait(_POLL_INTERVAL if self._loan_id else _IDLE_POLL_INTERVAL)
             self._poll()
 
     def _poll(self) -> None:
@@ -111,29 +108,31 @@ class MemoryMonitor:
         A changed loan makes the list due at once. A changed report makes it due soon, because the report may
         name a DaemonSet's pod that has started since the last list.
         """
-        if self._changed.is_set():
-            self._changed.clear()
+        if self._loan_changed.is_set():
+            self._loan_changed.clear()
             self._schedule = ListSchedule()
-        if (words := self._read_shortage()) != self._words:
-            self._words = words
+        shortage = self._read_shortage()
+        if shortage != self._last_shortage:
+            self._last_shortage = shortage
             self._schedule = self._schedule.after_shortage(self._store.clocks().awake)
         if self._store.clocks().awake >= self._schedule.due_at:
-            succeeded = self._list()
+            succeeded = self._publish_own_pods()
             self._schedule = self._schedule.after_list(self._store.clocks().awake, succeeded=succeeded)
 
-    def _list(self) -> bool:
+    def _publish_own_pods(self) -> bool:
         """Tell `owner-first` the Node's DaemonSet and static pods, which it ends last.
 
-        Return whether that has worked. Whether the Node is closed (an empty `_loan`) is written first,
-        because the list may fail. Without a Node, no pods are listed. A failure is reported as a warning.
+        Return whether that has worked. A failure is reported as a warning.
         """
-        before = read_own_pods(self._file)
+        stored = read_own_pods(self._file)
         problem = ""
-        own = attrs.evolve(before, closed=self._loan == "")
+        with_closed_flag = attrs.evolve(stored, closed=self._loan_id == "")
         try:
-            self._write(before, own)
-            if self._loan is not None:
-                self._write(own, attrs.evolve(own, uids=self._client.own_pods()))
+            # Write the flag first, because the list request may fail.
+            self._write_if_changed(stored, with_closed_flag)
+            if self._loan_id is not None:
+                with_pods = attrs.evolve(with_closed_flag, uids=self._client.own_pods())
+                self._write_if_changed(with_closed_flag, with_pods)
         except (ApiError, NoAccess, OSError) as error:
             problem = f"`ownerFirst` may take the pod of a DaemonSet for a borrower's: {error}"
         finally:
@@ -141,7 +140,7 @@ class MemoryMonitor:
         self._telemetry.problem(_PART, problem, level="warning")
         return not problem
 
-    def _write(self, before: OwnPods, own: OwnPods) -> None:
+    def _write_if_changed(self, old: OwnPods, new: OwnPods) -> None:
         """Write the file that names the Node's own pods for `owner-first`, if its content has changed."""
-        if own != before:
-            write_state(self._file, own.encoded())
+        if new != old:
+            write_state(self._file, new.encoded())

@@ -48,14 +48,9 @@ class Watcher:
         host: HostMonitor,
         telemetry: Telemetry,
     ) -> None:
-        """Prepare the main loop, which sends matching programs and the host's readings to `store` as events.
-
-        `file` has the program list; None if that comes from the Node. `choice` selects the detector of new
-        programs: the kernel's events, or polling. `host` reads the sessions and the load. Raise
-        DetectorUnavailable if the chosen detector does not work.
-        """
+        """Open the detector of new programs: the kernel's events, or polling."""
         self.scans: deque[BeginScan] = deque()
-        """The scans that the decision has asked for."""
+        """The scans that the decision has asked for, and that have not begun."""
         self._store = store
         self._file = file
         self._procfs = procfs
@@ -63,9 +58,9 @@ class Watcher:
         self._host = host
         self._telemetry = telemetry
         self._config = store.state.scans.config
-        self._programs = Programs(procfs, self._config, telemetry, self._report)
+        self._programs = Programs(procfs, self._config, telemetry, self._report_match)
         self._is_scanning = False
-        self._check_at = 0.0
+        self._next_check_at = 0.0
         self._detector = self._open_detector()
 
     def run(self) -> NoReturn:
@@ -75,7 +70,7 @@ class Watcher:
         """
         try:
             while True:
-                if self._store.clocks().awake >= self._check_at:
+                if self._store.clocks().awake >= self._next_check_at:
                     self.check()
                 self.poll()
         finally:
@@ -92,7 +87,7 @@ class Watcher:
         The empty `HostChecked` makes the decision ask for its first scan.
         """
         self._store.send(HostChecked())
-        self._begin_scans()
+        self._begin_requested_scans()
         self.finish_scan()
 
     def check(self) -> None:
@@ -102,12 +97,13 @@ class Watcher:
         tries those again from time to time.
         """
         now = self._store.clocks().awake
-        self._check_at = now + _CHECK_INTERVAL
-        if self._choice is Choice.AUTO and self._detector.name is Choice.POLL and now >= self._retry_at:
+        self._next_check_at = now + _CHECK_INTERVAL
+        polls_as_fallback = self._choice is Choice.AUTO and self._detector.name is Choice.POLL
+        if polls_as_fallback and now >= self._retry_kernel_events_at:
             self._replace_detector()
-        self._check_file()
+        self._send_list_if_changed()
         self._store.send(self._host.check(self._store.state, self._programs))
-        self._begin_scans()
+        self._begin_requested_scans()
 
     def poll(self) -> None:
         """Match the next program that starts, and then one process of a scan.
@@ -121,62 +117,62 @@ class Watcher:
         except EventsLost:
             self._telemetry.overflows += 1
             self._store.send(ExecsLost())
-            self._begin_scans()
+            self._begin_requested_scans()
             return
         if pid is not None:
             self._programs.examine(pid, announced=source.announces)
-        self._scan_next()
+        self._advance_scan()
 
     def finish_scan(self) -> None:
         """Match the remaining processes of the scan."""
         while self._is_scanning:
-            time.sleep(0 if self._programs.has_unread else JOB_WAIT)
-            self._scan_next()
+            time.sleep(0 if self._programs.can_read_next else JOB_WAIT)
+            self._advance_scan()
 
     def _longest_wait(self) -> float:
         """Return how long to wait for a new program: not at all, or briefly, while reads are left to do."""
-        if self._programs.has_unread:
+        if self._programs.can_read_next:
             return 0
         return _CHECK_INTERVAL if self._programs.is_done else JOB_WAIT
 
-    def _report(self, reason: str, executable: str) -> bool:
+    def _report_match(self, reason: str, executable: str) -> bool:
         """Tell the decision that a listed program runs.
 
         Return False if that cannot lead to a request now, so that the next scan reports the program again.
         """
         return expects_request(self._store.send(Matched(reason, executable)))
 
-    def _check_file(self) -> None:
+    def _send_list_if_changed(self) -> None:
         """If the file with the program list has changed, send its content or its error to the decision."""
         if self._file is not None and self._file.has_changed():
             self._store.send(read_config(self._file.load))
 
-    def _begin_scans(self) -> None:
+    def _begin_requested_scans(self) -> None:
         """Start the scans of the processes that the decision has asked for, each with its program list.
 
         If the agent polls and the list has another poll interval, reopen the detector with that interval.
         """
         while self.scans:
             scan = self.scans.popleft()
-            before = self._config
+            old_config = self._config
             self._config = scan.config
-            if scan.config != before:
+            if scan.config != old_config:
                 self._programs.use(scan.config)
             # A new detector would lose the events that wait in the present one.
-            if self._detector.name is Choice.POLL and scan.config.poll_interval != before.poll_interval:
+            if self._detector.name is Choice.POLL and scan.config.poll_interval != old_config.poll_interval:
                 self._replace_detector()
             if scan.again:
                 self._programs.report_again()
             self._programs.begin_scan(whole=scan.whole)
             self._is_scanning = True
 
-    def _scan_next(self) -> None:
+    def _advance_scan(self) -> None:
         """Match the next process of the scan. After the last one, send `ScanFinished`."""
         self._programs.proceed()
         if self._is_scanning and self._programs.is_done:
             self._is_scanning = False
             # A list that has changed during the scan must be known before the scan's result.
-            self._check_file()
+            self._send_list_if_changed()
             hidden = self._procfs.hidden_problem()
             self._store.send(ScanFinished(hidden=hidden, owner_first=self._host.memory.is_owner_first()))
 
@@ -185,7 +181,7 @@ class Watcher:
 
         Also set when to try the kernel's events again, in case `auto` has fallen back to polling.
         """
-        self._retry_at = self._store.clocks().awake + _DETECTOR_RETRY
+        self._retry_kernel_events_at = self._store.clocks().awake + _DETECTOR_RETRY
         detector = open_detector(self._choice, self._procfs, self._config.poll_interval.total_seconds())
         self._telemetry.use_detector(detector.name, detector.reason)
         return detector
