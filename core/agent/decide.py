@@ -95,18 +95,18 @@ def start(
         waiting: the matches of the last `StoreMatches`.
         keep: the keep of the last `StoreKeep`.
     """
-    unread = f"Node {node_name} has not been read yet"
-    actions: list[Action] = [] if settings.dry_run else [SetProblem("node", unread, "info")]
+    not_read_yet = f"Node {node_name} has not been read yet"
+    actions: list[Action] = [] if settings.dry_run else [SetProblem("node", not_read_yet, "info")]
     if isinstance(listed, str):
-        read = scans.read_node_list(listed)
-        first_scans = Scans(config=read.config or AgentConfig(), node_text=listed)
-        actions.append(SetProblem("configuration", read.problem))
+        stored_list = scans.read_node_list(listed)
+        first_scans = Scans(config=stored_list.config or AgentConfig(), node_text=listed)
+        actions.append(SetProblem("configuration", stored_list.problem))
     else:
         first_scans = Scans(config=listed)
     state = AgentState(
         settings=settings,
-        known=KnownNode(name=node_name, error=unread),
-        requests=Requests(waiting=waiting, shown=next(iter(waiting), None)),
+        known=KnownNode(name=node_name, error=not_read_yet),
+        requests=Requests(waiting=waiting, shown=waiting[0] if waiting else None),
         keeping=Keeping(keep=keep, has_plain_node=keep is not None and bool(keep.node_uid)),
         scans=first_scans,
         watch=Watch(progress_at=clocks.awake),
@@ -124,11 +124,11 @@ def step(state: AgentState, event: events.Event, clocks: Clocks) -> StepResult:
     before = state
     actions: list[Action] = []
     for handler in _HANDLERS[type(event)]:
-        state, more = handler(state, event, clocks)
-        actions += more
+        state, new_actions = handler(state, event, clocks)
+        actions += new_actions
     for plan in _PLANS:
-        state, more = plan(state, clocks)
-        actions += more
+        state, new_actions = plan(state, clocks)
+        actions += new_actions
     return StepResult(state, (*actions, *_file_writes(before, state)))
 
 

@@ -135,10 +135,9 @@ def node_state(
 
     `server_time` and `host_time` are the time of the response on the two clocks. They give the skew.
     """
-    skew = server_time - host_time if server_time and host_time else timedelta()
-    skew = skew if abs(skew) > _SAME_TIME else timedelta()
+    skew = _clock_skew(server_time, host_time)
 
-    def on_host(at: datetime | None) -> datetime | None:
+    def by_host_clock(at: datetime | None) -> datetime | None:
         """Convert a time from the cluster's clock to the host's, which may be wrong."""
         return later(at, -skew) if at is not None else None
 
@@ -169,17 +168,25 @@ def node_state(
         away_for=keys.AWAY_FOR.on(meta),
         load_limit=keys.ON_LOAD.on(meta),
         skew=skew,
-        wanted_until=on_host(keys.WANTED_UNTIL.on(meta)),
-        kept_until=on_host(keys.KEPT_UNTIL.on(meta)),
-        awake_until=on_host(keys.AWAKE_UNTIL.on(meta)),
-        wake_at=on_host(keys.WAKE_AT.on(meta)),
-        recheck_at=on_host(keys.RECHECK_AT.on(meta)),
+        wanted_until=by_host_clock(keys.WANTED_UNTIL.on(meta)),
+        kept_until=by_host_clock(keys.KEPT_UNTIL.on(meta)),
+        awake_until=by_host_clock(keys.AWAKE_UNTIL.on(meta)),
+        wake_at=by_host_clock(keys.WAKE_AT.on(meta)),
+        recheck_at=by_host_clock(keys.RECHECK_AT.on(meta)),
         identity=HostIdentity(
             machine_id=info.get("machineID", ""),
             system_uuid=info.get("systemUUID", ""),
             boot_id=info.get("bootID", ""),
         ),
     )
+
+
+def _clock_skew(server_time: datetime | None, host_time: datetime | None) -> timedelta:
+    """Return how far the API server's clock is ahead of the host's; zero if that is small or unknown."""
+    if server_time is None or host_time is None:
+        return timedelta()
+    skew = server_time - host_time
+    return skew if abs(skew) > _SAME_TIME else timedelta()
 
 
 def _cause_of_hold(copy: str) -> RequestCause:
@@ -202,12 +209,12 @@ def identity_problem(name: str, host: HostIdentity, node: HostIdentity) -> str:
     A value that one side does not know is not compared, except the boot id: without it, clones look alike.
     This check keeps the agent from requesting another host back, as after a wrong --node-name.
     """
-    for field, here, there in (
+    for field, host_id, node_id in (
         ("machineID", host.machine_id, node.machine_id),
         ("systemUUID", host.system_uuid, node.system_uuid),
     ):
-        if here and there and here.lower() != there.lower():
-            return f"Node {name} is not this host: {_difference(field, here, there)}; set --node-name"
+        if host_id and node_id and host_id.lower() != node_id.lower():
+            return f"Node {name} is not this host: {_difference(field, host_id, node_id)}; set --node-name"
     if host.boot_id.lower() == node.boot_id.lower():
         return ""
     return (
@@ -217,6 +224,6 @@ def identity_problem(name: str, host: HostIdentity, node: HostIdentity) -> str:
     )
 
 
-def _difference(field: str, here: str, there: str) -> str:
-    """Return the part of a message that compares an id of this host (`here`) with the Node's (`there`)."""
-    return f"its status.nodeInfo.{field} is {there or 'empty'}, and this host has {here or 'none'}"
+def _difference(field: str, host_id: str, node_id: str) -> str:
+    """Return the part of a message that compares an id of this host with the Node's."""
+    return f"its status.nodeInfo.{field} is {node_id or 'empty'}, and this host has {host_id or 'none'}"

@@ -47,14 +47,17 @@ def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernet
     known = state.known
     keep = state.keeping.keep
     presence = watch.presence_now(state, clocks)
+    problem = known.problem
+    if not problem and not is_fresh(state, asked_at):
+        problem = "the cluster does not answer"
     return Loan(
         name=known.name,
         at=clocks.now,
         node=_shown_node(state),
-        problem=known.problem or ("" if is_fresh(state, asked_at) else "the cluster does not answer"),
+        problem=problem,
         match=state.requests.shown,
         undelivered=bool(state.requests.waiting),
-        undelivered_for=max((clocks.uptime - it.uptime for it in state.requests.waiting), default=0.0),
+        undelivered_for=max((clocks.uptime - match.uptime for match in state.requests.waiting), default=0.0),
         just_requested=asked_at - state.requests.written_at < _JUST_NOW,
         waiting_until=_waiting_until(state, clocks),
         was_delivered=keep is not None and bool(keep.node_uid),
@@ -73,10 +76,10 @@ def loan_of(state: AgentState, clocks: Clocks, asked_at: float, *, runs_kubernet
 def status_of(state: AgentState, clocks: Clocks, loan: Loan) -> list[str]:
     """Return the lines of `5spot-agent status`."""
     triggers = trigger_states(state)
-    failures = {
-        trigger: f"{trigger.word} has not answered yet" if found.problem is None else found.problem
-        for trigger, found in triggers.items()
-    }
+    failures = {}
+    for trigger, trigger_state in triggers.items():
+        problem = trigger_state.problem
+        failures[trigger] = f"{trigger.word} has not answered yet" if problem is None else problem
     lines = status_lines(
         loan,
         attrs.evolve(state.scans.config, triggers=tuple(triggers)),
@@ -84,7 +87,7 @@ def status_of(state: AgentState, clocks: Clocks, loan: Loan) -> list[str]:
         why_blind=watch.why_blind(state),
         failures=failures,
         source=list_source(state),
-        details=[it.detail for it in triggers.values() if it.detail],
+        details=[each.detail for each in triggers.values() if each.detail],
     )
     return list(lines)
 
@@ -114,4 +117,6 @@ def _expects_loan(state: AgentState, clocks: Clocks) -> bool:
     Otherwise `status` says that the timer wakes the host only to read its Node.
     """
     node = keeps.node_with_keep(state, clocks)
-    return node is not None and any(clocks.now < it and not node.is_kept(it) for it in loan_alarms(node))
+    if node is None:
+        return False
+    return any(clocks.now < alarm and not node.is_kept(alarm) for alarm in loan_alarms(node))

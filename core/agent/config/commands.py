@@ -46,42 +46,42 @@ def origins(entries: Iterable[str]) -> tuple[EntryPattern, ...]:
     Each result names the list that gets the pattern, and explains what it matches or why it is left out.
     Blanks around an entry are ignored.
     """
-    return tuple(_origin(entry) for entry in entries)
+    return tuple(_entry_pattern(entry) for entry in entries)
 
 
 def config_from(entries: Sequence[EntryPattern], base: AgentConfig | None = None) -> AgentConfig:
     """Return `base` (by default the agent's defaults) with the patterns of these entries."""
     return attrs.evolve(
         base or AgentConfig(),
-        match_commands=_patterns(entries, Destination.COMMAND),
-        match_argv_substrings=_patterns(entries, Destination.ARGUMENT),
-        programs=tuple(map(read_entry, _patterns(entries, Destination.PROGRAM))),
+        match_commands=_patterns_in_list(entries, Destination.COMMAND),
+        match_argv_substrings=_patterns_in_list(entries, Destination.ARGUMENT),
+        programs=tuple(map(read_entry, _patterns_in_list(entries, Destination.PROGRAM))),
     )
 
 
 def render(config: AgentConfig, entries: Sequence[EntryPattern] = ()) -> str:
     """Return a `reclaim.toml` that parses to `config`. Its comments explain each entry's pattern."""
-    out = []
+    lines = []
     if entries:
-        out.append(
+        lines.append(
             "# Generated from spec.killIfCommands of the ScheduledMachine. The controller reverts changes."
         )
-    out += [
+    lines += [
         f"# Left out: {quoted(each.entry)} {each.reason}."
         for each in entries
         if each.destination is Destination.NOWHERE
     ]
-    out += _list(Destination.COMMAND, config.match_commands, entries)
-    out += _list(Destination.ARGUMENT, config.match_argv_substrings, entries)
+    lines += _toml_list(Destination.COMMAND, config.match_commands, entries)
+    lines += _toml_list(Destination.ARGUMENT, config.match_argv_substrings, entries)
     if config.programs:
-        out += _list(Destination.PROGRAM, [pattern.entry for pattern in config.programs], entries)
-    out.append(f"poll_interval_ms = {config.poll_interval // timedelta(milliseconds=1)}")
-    out.append(f"scope = {quoted(config.scope.value)}")
-    out.append(f"ignore_case = {'true' if config.ignore_case else 'false'}")
+        lines += _toml_list(Destination.PROGRAM, [pattern.entry for pattern in config.programs], entries)
+    lines.append(f"poll_interval_ms = {config.poll_interval // timedelta(milliseconds=1)}")
+    lines.append(f"scope = {quoted(config.scope.value)}")
+    lines.append(f"ignore_case = {'true' if config.ignore_case else 'false'}")
     if config.request_group != AgentConfig().request_group:
-        out.append(f"request_group = {quoted(config.request_group)}")
-    out += [f"{it.key} = true" for it in config.triggers]
-    return "\n".join(out) + "\n"
+        lines.append(f"request_group = {quoted(config.request_group)}")
+    lines += [f"{trigger.key} = true" for trigger in config.triggers]
+    return "\n".join(lines) + "\n"
 
 
 def installed_file(config: AgentConfig) -> bytes:
@@ -90,7 +90,7 @@ def installed_file(config: AgentConfig) -> bytes:
     Its first line has a checksum of the rest, so that a later `install` does not overwrite an edited file.
     """
     body = render(config).encode(errors="surrogateescape")
-    return _header(body) + body
+    return _checksum_line(body) + body
 
 
 def is_installed_file(text: bytes) -> bool:
@@ -98,16 +98,17 @@ def is_installed_file(text: bytes) -> bool:
 
     Only such a file may be overwritten: any other one has a person's edits.
     """
-    return text.startswith(_header(text.partition(b"\n")[2]))
+    _first_line, _, body = text.partition(b"\n")
+    return text.startswith(_checksum_line(body))
 
 
-def _header(body: bytes) -> bytes:
+def _checksum_line(body: bytes) -> bytes:
     """Return the first line of a generated `reclaim.toml`. Its checksum of `body` reveals a later edit."""
     checksum = zlib.crc32(body)
     return b"# Written by `5spot-agent install`, which replaces it unless it was edited (%08x).\n" % checksum
 
 
-def _origin(entry: str) -> EntryPattern:
+def _entry_pattern(entry: str) -> EntryPattern:
     """Convert one entry of `killIfCommands` to a pattern, and choose its list in `reclaim.toml`.
 
     An invalid entry gets no list. Only an entry with `except:`, `exact:` or `nocase:` goes to `programs`,
@@ -138,19 +139,22 @@ def _meaning(pattern: Pattern) -> str:
     return f"{meaning}; such programs never count" if pattern.exception else meaning
 
 
-def _patterns(entries: Sequence[EntryPattern], destination: Destination) -> tuple[str, ...]:
+def _patterns_in_list(entries: Sequence[EntryPattern], destination: Destination) -> tuple[str, ...]:
     """Return the patterns that belong in one list of `reclaim.toml`, in order and without repeats."""
     return tuple(dict.fromkeys(each.pattern for each in entries if each.destination is destination))
 
 
-def _list(destination: Destination, patterns: Sequence[str], found: Sequence[EntryPattern]) -> Iterator[str]:
+def _toml_list(
+    destination: Destination, patterns: Sequence[str], entries: Sequence[EntryPattern]
+) -> Iterator[str]:
     """Yield the TOML lines of one list of patterns, with comments that explain the entries behind them."""
     if not patterns:
         yield f"{destination.value} = []"
         return
     yield f"{destination.value} = ["
     for pattern in patterns:
-        sources = [each for each in found if each.destination is destination and each.pattern == pattern]
+        sources = [each for each in entries if each.destination is destination and each.pattern == pattern]
         comment = "; ".join(dict.fromkeys(f"{quoted(each.entry)} {each.reason}" for each in sources))
-        yield f"    {quoted(pattern)},{f'  # {comment}' if comment else ''}"
+        line = f"    {quoted(pattern)},"
+        yield f"{line}  # {comment}" if comment else line
     yield "]"

@@ -67,16 +67,18 @@ def data_for(text: str) -> dict[str, str]:
 def text_in(data: Mapping[str, Any]) -> str:
     """Return the `reclaim.toml` that the agent should use from its ConfigMap's `data`; empty without one.
 
-    The full text counts only while `reclaim.toml` agrees with it: after a rollback, an older controller
-    updates only that key.
-    `common` is the simplified text for agents of all releases, and `full` has all entries.
+    The full text counts only while the simplified one agrees with it: after a rollback, an older controller
+    updates only the latter.
     """
-    common = data.get(AGENT_CONFIG_KEY)
+    simplified = data.get(AGENT_CONFIG_KEY)
     full = data.get(FULL_KEY)
-    if not isinstance(common, str):
+    if not isinstance(simplified, str):
         return ""
-    agrees = isinstance(full, str) and (config := _parsed(full)) and widened(config) == _parsed(common)
-    return with_known_keys(str(full if agrees else common))
+    if isinstance(full, str):
+        full_config = _parsed(full)
+        if full_config is not None and widened(full_config) == _parsed(simplified):
+            return with_known_keys(full)
+    return with_known_keys(simplified)
 
 
 def widened(config: AgentConfig) -> AgentConfig:
@@ -88,10 +90,10 @@ def widened(config: AgentConfig) -> AgentConfig:
     wanted = [pattern for pattern in config.patterns if not pattern.exception]
     return attrs.evolve(
         config,
-        match_commands=tuple(dict.fromkeys(it.text for it in wanted if not it.in_command_line)),
-        match_argv_substrings=tuple(dict.fromkeys(it.text for it in wanted if it.in_command_line)),
+        match_commands=tuple(dict.fromkeys(each.text for each in wanted if not each.in_command_line)),
+        match_argv_substrings=tuple(dict.fromkeys(each.text for each in wanted if each.in_command_line)),
         programs=(),
-        ignore_case=any(it.ignore_case for it in wanted),
+        ignore_case=any(each.ignore_case for each in wanted),
     )
 
 

@@ -22,7 +22,7 @@ MAX_BYTES: Final = 2**20
 """A larger file is refused; 100 patterns of 256 bytes are a fortieth of that."""
 MAX_INTERVAL: Final = timedelta(hours=1)
 
-_AT = re.compile(r" \(at (?:line (\d+), column \d+|end of document)\)$")
+_ERROR_POSITION = re.compile(r" \(at (?:line (\d+), column \d+|end of document)\)$")
 
 
 class InvalidConfig(InvalidSpec):
@@ -83,12 +83,14 @@ class AgentConfig:
     @property
     def patterns(self) -> tuple[Pattern, ...]:
         """The patterns of all three lists, with `ignore_case` applied."""
-        found = (
+        patterns = (
             *map(Pattern, self.match_commands),
             *(Pattern(text, in_command_line=True) for text in self.match_argv_substrings),
             *self.programs,
         )
-        return tuple(attrs.evolve(it, ignore_case=True) for it in found) if self.ignore_case else found
+        if not self.ignore_case:
+            return patterns
+        return tuple(attrs.evolve(pattern, ignore_case=True) for pattern in patterns)
 
     @property
     def looks_for(self) -> tuple[str, ...]:
@@ -113,24 +115,30 @@ class AgentConfig:
 
 def parse(data: bytes) -> AgentConfig:
     """Parse a `reclaim.toml`, and drop repeated patterns. Raise InvalidConfig if anything is invalid."""
-    text = _text(data)
-    file = _File(_document(text), lines(text))
+    text = _decode(data)
+    file = _File(_parse_toml(text), lines(text))
     file.refuse_unknown_keys()
     file.refuse_too_many()
-    commands, substrings, programs = map(file.patterns, _LISTS)
+    commands = file.patterns("match_commands")
+    substrings = file.patterns("match_argv_substrings")
+    programs = file.patterns("programs")
+    # `match_commands` can hold only plain names, so its entries with a prefix move to `programs`.
+    plain_commands = [pattern for pattern in commands if pattern == Pattern(pattern.text)]
+    with_prefix = [pattern for pattern in commands if pattern != Pattern(pattern.text)]
+    moved = [pattern for pattern in with_prefix if pattern not in programs]
     return AgentConfig(
-        match_commands=tuple(it.text for it in commands if it == Pattern(it.text)),
-        match_argv_substrings=tuple(it.text for it in substrings),
-        programs=(*(it for it in commands if it != Pattern(it.text) and it not in programs), *programs),
+        match_commands=tuple(pattern.text for pattern in plain_commands),
+        match_argv_substrings=tuple(pattern.text for pattern in substrings),
+        programs=(*moved, *programs),
         poll_interval=file.interval("poll_interval_ms"),
         scope=file.scope("scope"),
         ignore_case=file.flag("ignore_case"),
         request_group=file.group("request_group"),
-        triggers=tuple(it for it in TRIGGERS if file.flag(it.key)),
+        triggers=tuple(trigger for trigger in TRIGGERS if file.flag(trigger.key)),
     )
 
 
-def _text(data: bytes) -> str:
+def _decode(data: bytes) -> str:
     """Decode the bytes of `reclaim.toml`. Raise InvalidConfig if the file is too large, or is not UTF-8.
 
     A byte order mark and Windows line ends are accepted.
@@ -145,19 +153,27 @@ def _text(data: bytes) -> str:
         raise InvalidConfig(line, "", read[error.start : error.end], "save the file as UTF-8") from None
 
 
-def _document(text: str) -> dict[str, Any]:
+def _parse_toml(text: str) -> dict[str, Any]:
     """Parse TOML. Turn each error of tomllib into an InvalidConfig, with the wrong line if it is known."""
     try:
         return tomllib.loads(text)
     except RecursionError:
         raise InvalidConfig(0, "", "a list in a list in a list ...", "write flat lists of strings") from None
     except ValueError as error:  # TOMLDecodeError, or a number with thousands of digits
-        at = _AT.search(str(error))
-        last = text.rstrip("\n").count("\n") + 1
-        line = int(at.group(1) or last) if at else 0
-        what = _AT.sub("", str(error))
-        wrong = text.split("\n")[line - 1].strip() if line else "the file"
-        raise InvalidConfig(line, "", wrong, f"it is not TOML: {what[:1].lower()}{what[1:]}") from None
+        line = _line_of_error(str(error), text)
+        message = _ERROR_POSITION.sub("", str(error))
+        wrong_text = text.split("\n")[line - 1].strip() if line else "the file"
+        remedy = f"it is not TOML: {message[:1].lower()}{message[1:]}"
+        raise InvalidConfig(line, "", wrong_text, remedy) from None
+
+
+def _line_of_error(message: str, text: str) -> int:
+    """Return the line of `text` that an error message of tomllib names; 0 if it names none."""
+    position = _ERROR_POSITION.search(message)
+    if position is None:
+        return 0
+    last_line = text.rstrip("\n").count("\n") + 1
+    return int(position.group(1) or last_line)
 
 
 @attrs.frozen
@@ -183,17 +199,22 @@ class _File:
 
     def patterns(self, key: str) -> tuple[Pattern, ...]:
         """Return the patterns in the program list `key`, without repeats, or raise InvalidConfig."""
-        found = self.document.get(key, [])
-        if not isinstance(found, list):
-            raise self.refused(key, found, 'write a list of strings, such as ["java"]')
-        for index, entry in enumerate(found):
-            if remedy := _LISTS[key](entry).fault if isinstance(entry, str) else "write a string in quotes":
-                raise self.refused(key, entry, remedy, entry=index)
-        return tuple(dict.fromkeys(map(_LISTS[key], found)))
+        entries = self.document.get(key, [])
+        if not isinstance(entries, list):
+            raise self.refused(key, entries, 'write a list of strings, such as ["java"]')
+        patterns = []
+        for index, entry in enumerate(entries):
+            if not isinstance(entry, str):
+                raise self.refused(key, entry, "write a string in quotes", entry=index)
+            pattern = _ENTRY_PARSERS[key](entry)
+            if pattern.fault:
+                raise self.refused(key, entry, pattern.fault, entry=index)
+            patterns.append(pattern)
+        return tuple(dict.fromkeys(patterns))
 
     def refuse_too_many(self) -> None:
         """Raise InvalidConfig, at the first surplus entry, if the lists together have too many programs."""
-        lists = [key for key in _LISTS if isinstance(self.document.get(key), list)]
+        lists = [key for key in _ENTRY_PARSERS if isinstance(self.document.get(key), list)]
         entries = [(key, index) for key in lists for index in range(len(self.document[key]))]
         if len(entries) > MAX_PATTERNS:
             key, entry = entries[MAX_PATTERNS]
@@ -230,18 +251,26 @@ class _File:
         return value
 
 
-def _command(text: str) -> Pattern:
+def _parse_command_entry(text: str) -> Pattern:
     """Parse an entry of `match_commands`. Without a prefix, it is always the name of a program.
 
     Prefixes such as `exact:` apply here as in `killIfCommands`: as a name, `exact:code` would never match.
     """
     pattern = read_entry(text)
-    return pattern if pattern.qualifiers or text.lstrip().startswith(ARGV_PREFIX) else Pattern(pattern.text)
+    has_prefix = bool(pattern.qualifiers) or text.lstrip().startswith(ARGV_PREFIX)
+    return pattern if has_prefix else Pattern(pattern.text)
 
 
-_LISTS: Final[Mapping[str, Callable[[str], Pattern]]] = {
-    "match_commands": _command,
+_ENTRY_PARSERS: Final[Mapping[str, Callable[[str], Pattern]]] = {
+    "match_commands": _parse_command_entry,
     "match_argv_substrings": lambda text: Pattern(text, in_command_line=True),
     "programs": read_entry,
 }
-KEYS = (*_LISTS, "poll_interval_ms", "scope", "ignore_case", "request_group", *(it.key for it in TRIGGERS))
+KEYS = (
+    *_ENTRY_PARSERS,
+    "poll_interval_ms",
+    "scope",
+    "ignore_case",
+    "request_group",
+    *(it.key for it in TRIGGERS),
+)

@@ -4,7 +4,7 @@ import difflib
 import functools
 import re
 import unicodedata
-from typing import Final
+from typing import Final, NamedTuple
 
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.config.patterns import ARGV_PREFIX, EXACT, EXCEPT, NOCASE, Pattern, read_entry
@@ -33,6 +33,13 @@ _VARIABLE: Final = re.compile(r"(?:^|(?<=\s))(?:~\w*(?=/)|\$\w+|\$\{\w+\})")
 _QUOTE: Final = re.compile(r"""(?<!\w)["']|["'](?!\w)|\\(?=[ .])""")
 
 
+class _Typo(NamedTuple):
+    """A typing mistake in a pattern, and the texts to write instead."""
+
+    why: str
+    corrections: list[str]
+
+
 @functools.lru_cache(maxsize=256)
 def mistakes(entries: tuple[str, ...]) -> tuple[tuple[int, str], ...]:
     """Find the entries of a program list that will not match what their author means, such as `java*`.
@@ -42,20 +49,27 @@ def mistakes(entries: tuple[str, ...]) -> tuple[tuple[int, str], ...]:
     """
     patterns = [read_entry(entry) for entry in entries]
     exceptions = [pattern for pattern in patterns if pattern.exception]
-    doubtful = []
+    warnings = []
     for index, (entry, pattern) in enumerate(zip(entries, patterns, strict=True)):
-        if pattern.fault:
-            doubtful.append((index, f"the node agent leaves this entry out: {pattern.fault}"))
-        elif ARGV_PREFIX not in entry and (why := _mistake(pattern)[0]):
-            better = " and ".join(map(quoted, _corrected(pattern))) or "the name of each program"
-            doubtful.append((index, f"{why}; write {better}"))
-        elif not pattern.exception and any(_cancels(exception, pattern) for exception in exceptions):
-            doubtful.append(
-                (index, "an exception has the same text, so this entry never counts; remove the exception")
-            )
+        warning = _warning_for(entry, pattern, exceptions)
+        if warning:
+            warnings.append((index, warning))
     if entries and exceptions == patterns:
-        doubtful.append((0, "the list has only exceptions, so no program counts; add the owner's programs"))
-    return tuple(doubtful)
+        warnings.append((0, "the list has only exceptions, so no program counts; add the owner's programs"))
+    return tuple(warnings)
+
+
+def _warning_for(entry: str, pattern: Pattern, exceptions: list[Pattern]) -> str:
+    """Return the mistake in one entry, with its remedy; empty if there is none."""
+    if pattern.fault:
+        return f"the node agent leaves this entry out: {pattern.fault}"
+    typo = None if ARGV_PREFIX in entry else _first_typo(pattern)
+    if typo is not None:
+        better = " and ".join(map(quoted, _suggested_entries(pattern))) or "the name of each program"
+        return f"{typo.why}; write {better}"
+    if not pattern.exception and any(_cancels(exception, pattern) for exception in exceptions):
+        return "an exception has the same text, so this entry never counts; remove the exception"
+    return ""
 
 
 def config_mistakes(config: AgentConfig) -> list[str]:
@@ -74,7 +88,7 @@ def may_be_list(entry: str) -> bool:
     return ARGV_PREFIX not in entry and not _PLAIN.fullmatch(text) and not is_command
 
 
-def _listed(text: str) -> list[str]:
+def _split_into_programs(text: str) -> list[str]:
     """Split an entry that looks like several programs, such as `java, excel`, so that a warning names each.
 
     Return any other text as the only item. A conjunction splits the text only once, and not inside a path,
@@ -83,23 +97,29 @@ def _listed(text: str) -> list[str]:
     has_option = _OPTION.search(text) is not None
     if _PUNCTUATION.search(text) and (", " in text or "\n" in text or not has_option):
         return _PUNCTUATION.split(text)
-    for found in _CONJUNCTION.finditer(text):
-        before = text[: found.start()]
-        word = found[1]
-        after = text[found.end() :]
-        # As in `/opt/Tom & Jerry/run`.
-        in_path = word != "/" and re.search(r"[/\\]", before) and _REST_OF_PATH.match(after)
-        # As in `find / -name`, `tar -f - home` and `sh -c make && run`.
-        is_argument = has_option and before and (word == "-" or " -c " in before or not after[:1].isalpha())
-        # As in `Mount & Blade` and `/games/Half-Life - Source.exe`.
-        is_named = before[:1].isupper() and after[:1].isupper()
-        is_file = before.startswith("/") and after[:1].isalnum()
-        if not (in_path or is_argument or (word in _IN_TITLES and (is_named or is_file))):
+    for conjunction in _CONJUNCTION.finditer(text):
+        before = text[: conjunction.start()]
+        after = text[conjunction.end() :]
+        if _separates_programs(before, conjunction[1], after, has_option=has_option):
             return [before, after]
     return [text]
 
 
-def _as_typed(text: str) -> str:
+def _separates_programs(before: str, word: str, after: str, *, has_option: bool) -> bool:
+    """Whether a conjunction is between two programs, and not part of a path, of arguments, or of a title."""
+    # As in `/opt/Tom & Jerry/run`.
+    if word != "/" and re.search(r"[/\\]", before) and _REST_OF_PATH.match(after):
+        return False
+    # As in `find / -name`, `tar -f - home` and `sh -c make && run`.
+    if has_option and before and (word == "-" or " -c " in before or not after[:1].isalpha()):
+        return False
+    # As in `Mount & Blade` and `/games/Half-Life - Source.exe`.
+    is_title = before[:1].isupper() and after[:1].isupper()
+    is_file = before.startswith("/") and after[:1].isalnum()
+    return not (word in _IN_TITLES and (is_title or is_file))
+
+
+def _without_typography(text: str) -> str:
     """Return a text without what word processors, web pages and East Asian keyboards put into it.
 
     Such characters come with pasted entries, and keep them from matching any program.
@@ -114,52 +134,68 @@ def _cancels(exception: Pattern, pattern: Pattern) -> bool:
 
     Such a pattern can never request the host, which deserves a warning.
     """
-    as_wide = exception.exact <= pattern.exact and exception.ignore_case >= pattern.ignore_case
-    return as_wide and (exception.text, exception.in_command_line) == (pattern.text, pattern.in_command_line)
+    if exception.exact and not pattern.exact:
+        return False
+    if pattern.ignore_case and not exception.ignore_case:
+        return False
+    return exception.text == pattern.text and exception.in_command_line == pattern.in_command_line
 
 
-def _corrected(pattern: Pattern) -> list[str]:
+def _suggested_entries(pattern: Pattern) -> list[str]:
     """Return the entries that a warning suggests instead of a mistyped pattern; none without a good guess.
 
     Each suggestion is checked again, because an entry may have several mistakes.
     """
-    why, texts = _mistake(pattern)
-    if not why:
+    typo = _first_typo(pattern)
+    if typo is None:
         return [] if pattern.fault else [pattern.entry]
-    return [entry for text in texts for entry in _corrected(read_entry(pattern.qualifiers + text))]
+    entries = []
+    for text in typo.corrections:
+        entries += _suggested_entries(read_entry(pattern.qualifiers + text))
+    return entries
 
 
-def _mistake(pattern: Pattern) -> tuple[str, list[str]]:
-    """Return the first typing mistake in a pattern of the program list, and the texts to write instead.
-
-    Examples are a wildcard, an unknown prefix, and several programs in one entry. The mistake is empty if
-    there is none.
-    """
+def _first_typo(pattern: Pattern) -> _Typo | None:
+    """Return a pattern's first typing mistake, such as a wildcard or several programs in one entry."""
     text = pattern.text
     if _REMARK.search(text) and not _OPTION.search(text):
-        return "the comment is a part of this entry", [_REMARK.split(text)[0]]
-    if len(parts := _listed(text)) > 1:
-        parts = [part.strip("^$()[]") for part in parts]
-        return "this is one entry, not a list, and no program has this name", parts
-    if (typed := _as_typed(text)) != text:
-        return "it has an invisible or typographic character", [typed]
-    if prefix := _OTHER_PREFIX.match(text):
-        near = (
-            [EXCEPT]
-            if prefix[0] in ("!", "not:")
-            else difflib.get_close_matches(prefix[0].lower(), _PREFIXES, 1, 0.5)
-        )
-        # Servers have titles such as `postgres: writer`.
-        if near or not pattern.in_command_line:
-            why = f"{prefix[0]} is none of the prefixes {' '.join(_PREFIXES)}"
-            return why, ["".join(near) + text[prefix.end() :]]
+        return _Typo("the comment is a part of this entry", [_REMARK.split(text)[0]])
+    programs = _split_into_programs(text)
+    if len(programs) > 1:
+        names = [program.strip("^$()[]") for program in programs]
+        return _Typo("this is one entry, not a list, and no program has this name", names)
+    cleaned = _without_typography(text)
+    if cleaned != text:
+        return _Typo("it has an invisible or typographic character", [cleaned])
+    prefix_typo = _unknown_prefix(pattern)
+    if prefix_typo is not None:
+        return prefix_typo
     if _VARIABLE.search(text):
-        return "the node agent does not expand ~ or variables", [_VARIABLE.split(text)[-1]]
+        return _Typo("the node agent does not expand ~ or variables", [_VARIABLE.split(text)[-1]])
     if _WILDCARD.search(text):
         longest = max(_WILDCARD.split(text), key=len).rstrip("-_.")
         # The rest of `[Jj]ava` or `*.exe` would pass this check, but match nothing.
-        texts = [] if _END_OF_NAME.search(text) else [longest]
-        return "the node agent knows no wildcards or regular expressions", texts
-    if (plain := " ".join(_QUOTE.sub("", text).split())) != text:
-        return "a command line has no quotes or escapes, and one blank between its arguments", [plain]
-    return "", []
+        corrections = [] if _END_OF_NAME.search(text) else [longest]
+        return _Typo("the node agent knows no wildcards or regular expressions", corrections)
+    unquoted = " ".join(_QUOTE.sub("", text).split())
+    if unquoted != text:
+        why = "a command line has no quotes or escapes, and one blank between its arguments"
+        return _Typo(why, [unquoted])
+    return None
+
+
+def _unknown_prefix(pattern: Pattern) -> _Typo | None:
+    """Return the mistake if a pattern begins with an unknown prefix. Suggest the most similar known one."""
+    match = _OTHER_PREFIX.match(pattern.text)
+    if match is None:
+        return None
+    prefix = match.group()
+    if prefix in ("!", "not:"):
+        known_prefix = EXCEPT
+    else:
+        similar = difflib.get_close_matches(prefix.lower(), _PREFIXES, n=1, cutoff=0.5)
+        known_prefix = similar[0] if similar else ""
+    if not known_prefix and pattern.in_command_line:
+        return None  # servers have titles such as `postgres: writer`
+    why = f"{prefix} is none of the prefixes {' '.join(_PREFIXES)}"
+    return _Typo(why, [known_prefix + pattern.text.removeprefix(prefix)])

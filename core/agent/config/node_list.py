@@ -25,12 +25,12 @@ def listed_in(text: str) -> AgentConfig:
     Only the settings that a machine's spec can express are kept. Other accounts may be able to write the
     text, and must not choose who may use the socket, or how often a root service reads all processes.
     """
-    found = parse(with_known_keys(text).encode(errors="replace"))
+    config = parse(with_known_keys(text).encode(errors="replace"))
     return AgentConfig(
-        match_commands=found.match_commands,
-        match_argv_substrings=found.match_argv_substrings,
-        programs=found.programs,
-        triggers=found.triggers,
+        match_commands=config.match_commands,
+        match_argv_substrings=config.match_argv_substrings,
+        programs=config.programs,
+        triggers=config.triggers,
     )
 
 

@@ -25,36 +25,62 @@ def lines(text: str) -> Mapping[Place, int]:
     Error messages need them, and tomllib does not report them. The result is indexed by `(key, index)`, and
     by `(key, None)` for the key itself. The text must be valid TOML.
     """
-    numbers: dict[Place, int] = {}
-    line = 1
-    depth = 0
-    entry = 0
-    key: str | None = None
-    in_value = in_table = False
+    finder = _LineFinder()
     for token in _TOKEN.finditer(text):
-        kind = token.lastgroup
-        content = token.group()
-        if kind == "newline" and depth == 0:
-            key = None
-            in_value = False
+        finder.read(token.lastgroup, token.group())
+    return finder.line_numbers
+
+
+class _LineFinder:
+    """Follows the tokens of a TOML text, and records where each top-level key and each entry begins."""
+
+    def __init__(self) -> None:
+        self.line_numbers: dict[Place, int] = {}
+        self._line = 1
+        self._key: str | None = None
+        self._entry_index = 0
+        self._open_brackets = 0
+        self._in_value = False
+        self._in_table = False
+
+    def read(self, kind: str | None, content: str) -> None:
+        """Take the next token. `kind` is the name of its group in `_TOKEN`."""
+        if kind == "newline" and self._open_brackets == 0:
+            self._key = None
+            self._in_value = False
         elif kind in {"string", "bare"}:
-            if key is None and not in_table:
-                key = _plain(content) if kind == "string" else content.partition(".")[0]
-                numbers.setdefault((key, None), line)
-            if key is not None and in_value and depth == 1:
-                numbers.setdefault((key, entry), line)
-        elif kind == "mark" and in_value:
-            depth += (content in "[{") - (content in "]}")
-            if key is not None and content in "[{" and depth == 2:  # noqa: PLR2004 - a list in the list is an entry
-                numbers.setdefault((key, entry), line)
-            entry = 0 if depth == 0 else entry + (content == "," and depth == 1)
+            self._read_word(content, is_quoted=kind == "string")
+        elif kind == "mark" and self._in_value:
+            self._read_mark_in_value(content)
         elif kind == "mark" and content == "=":
-            in_value = True
-            entry = 0
+            self._in_value = True
+            self._entry_index = 0
         elif kind == "mark" and content == "]":
-            in_table = True  # what follows a table's header is below it
-        line += content.count("\n")
-    return numbers
+            self._in_table = True  # what follows a table's header is below it
+        self._line += content.count("\n")
+
+    def _read_word(self, word: str, *, is_quoted: bool) -> None:
+        if self._key is None and not self._in_table:
+            self._key = _unquoted_key(word) if is_quoted else word.partition(".")[0]
+            self.line_numbers.setdefault((self._key, None), self._line)
+        if self._in_value:
+            self._record_if_entry()
+
+    def _read_mark_in_value(self, mark: str) -> None:
+        if mark in "[{":
+            self._record_if_entry()  # a list in the list is an entry
+            self._open_brackets += 1
+        elif mark in "]}":
+            self._open_brackets -= 1
+        if self._open_brackets == 0:
+            self._entry_index = 0
+        elif mark == "," and self._open_brackets == 1:
+            self._entry_index += 1
+
+    def _record_if_entry(self) -> None:
+        """Record the present line if the token is directly inside the list of a top-level key."""
+        if self._key is not None and self._open_brackets == 1:
+            self.line_numbers.setdefault((self._key, self._entry_index), self._line)
 
 
 def quoted(text: str) -> str:
@@ -68,7 +94,7 @@ def _escaped(match: re.Match[str]) -> str:
     return f"\\{character}" if character in '"\\' else f"\\u{ord(character):04X}"
 
 
-def _plain(string: str) -> str:
+def _unquoted_key(string: str) -> str:
     """Return the text of a quoted key."""
     (key,) = tomllib.loads(f"{string} = 0")
     return key

@@ -20,10 +20,12 @@ def node_name_in(pem: bytes) -> str:
 
     The agent learns the name of its Node this way, from the kubelet's client certificate.
     """
-    first = _PEM.search(pem)
-    der = base64.b64decode(first[1]) if first else b""
+    first_certificate = _PEM.search(pem)
+    der = base64.b64decode(first_certificate[1]) if first_certificate else b""
     match = _COMMON_NAME.search(der)
     if match is None:
         return ""
-    length = int.from_bytes(b"".join(match.groups(b"")))
-    return der[match.end() : match.end() + length].removeprefix(_USER).decode()
+    length_bytes = b"".join(match.groups(default=b""))  # only one of the three forms has matched
+    start = match.end()
+    common_name = der[start : start + int.from_bytes(length_bytes)]
+    return common_name.removeprefix(_USER).decode()

@@ -99,7 +99,9 @@ def installed(
         last_list=last_list,
         owner_first=owner_first,
         options={
-            name: it for name, it in (options or {}).items() if name not in {"from-node", "while-exists"}
+            name: value
+            for name, value in (options or {}).items()
+            if name not in {"from-node", "while-exists"}
         },
         proxy=proxy,
     )
@@ -109,23 +111,25 @@ def next_installation(old: Installation | None, given: Given, file: bytes | None
     """Return the settings after `install`. `file` is the host's present `reclaim.toml`, if it has one.
 
     A given list replaces all settings. Without one, only the given settings change.
-    `old` has the installed settings, and `given` the arguments of `install`. `was_the_pods` means that the
-    DaemonSet's pod has made the old installation.
 
     Raises:
         FivespotError: a generated list would replace a file that somebody else has written.
     """
-    was_the_pods = old is not None and old.is_the_pods
+    was_installed_by_pod = old is not None and old.is_the_pods
     if given.is_generated and file and not is_installed_file(file):
-        other = "" if was_the_pods else ", or edit it and run `install` without --program and --on-unlock"
+        other_remedy = (
+            "" if was_installed_by_pod else ", or edit it and run `install` without --program and --on-unlock"
+        )
         raise FivespotError(
             f"{DEFAULT_PATH} was edited, or not written by --program, so nothing was changed; "
-            f"delete it{other}"
+            f"delete it{other_remedy}"
         )
-    text = next((it for it in (given.text, given.default_text, file) if it is not None), None)
+    text = given.text
+    if text is None:
+        text = file if given.default_text is None else given.default_text
     if old is None or given.text is not None:
         old = Installation(text=None)
-    elif was_the_pods and _OF_THE_POD not in given.options and text == file:
+    elif was_installed_by_pod and _OF_THE_POD not in given.options and text == file:
         # The file is a copy of the spec, which the pod would no longer update.
         text = None
     return Installation(
@@ -175,10 +179,13 @@ def losses(old: Installation, new: Installation) -> Iterator[str]:
         if old.text is None:
             yield "the agent no longer follows its ScheduledMachine, because it has its own list"
         yield from _list_losses(old.config, new.config)
-    elif old.text is not None and (config := old.config).armed:
-        named = ", ".join(config.causes)
-        yield f"the list of its ScheduledMachine replaces {DEFAULT_PATH}, which named {named}"
-    if dropped := {name: value for name, value in old.options.items() if name not in new.options}:
+    elif old.text is not None:
+        old_config = old.config
+        if old_config.armed:
+            named = ", ".join(old_config.causes)
+            yield f"the list of its ScheduledMachine replaces {DEFAULT_PATH}, which named {named}"
+    dropped = {name: value for name, value in old.options.items() if name not in new.options}
+    if dropped:
         yield f"the service no longer has {' '.join(option_words(dropped))}"
     if old.proxy and not new.proxy:
         yield "the service no longer has the proxy variables of the DaemonSet"
@@ -186,13 +193,15 @@ def losses(old: Installation, new: Installation) -> Iterator[str]:
 
 def _list_losses(old: AgentConfig, new: AgentConfig) -> Iterator[str]:
     """Yield a sentence for each program, trigger or setting that the new configuration drops or weakens."""
-    if gone := _beyond(old, new, exception=False):
-        yield f"the agent no longer looks for {gone}"
-    if old.armed and (added := _beyond(new, old, exception=True)):
-        yield f"the agent has new exceptions, which never take the machine back: {added}"
-    for it in old.triggers:
-        if it not in new.triggers and not it.annotation:
-            yield f"{it.event} no longer takes the machine back; to keep that, add {it.option}"
+    lost_programs = _uncovered_entries(old, new, exception=False)
+    if lost_programs:
+        yield f"the agent no longer looks for {lost_programs}"
+    new_exceptions = _uncovered_entries(new, old, exception=True) if old.armed else ""
+    if new_exceptions:
+        yield f"the agent has new exceptions, which never take the machine back: {new_exceptions}"
+    for trigger in old.triggers:
+        if trigger not in new.triggers and not trigger.annotation:
+            yield f"{trigger.event} no longer takes the machine back; to keep that, add {trigger.option}"
     if old.scope is Scope.ALL and new.scope is not Scope.ALL:
         yield 'programs in pods no longer take the machine back; to keep that, write scope = "all"'
     if new.poll_interval > old.poll_interval:
@@ -201,27 +210,25 @@ def _list_losses(old: AgentConfig, new: AgentConfig) -> Iterator[str]:
         yield f"the group {old.request_group} may no longer run `5spot-agent request`"
 
 
-def _beyond(one: AgentConfig, other: AgentConfig, *, exception: bool) -> str:
+def _uncovered_entries(one: AgentConfig, other: AgentConfig, *, exception: bool) -> str:
     """Return the entries of `one` that no entry of `other` covers, joined by commas.
 
     With `exception`, compare the exceptions instead of the wanted programs.
     `install` uses this to warn of programs that a new list no longer looks for, and of new exceptions.
     """
     return ", ".join(
-        it.entry
-        for it in one.patterns
-        if it.exception == exception and not any(_covers(wide, it) for wide in other.patterns)
+        pattern.entry
+        for pattern in one.patterns
+        if pattern.exception == exception and not any(_covers(wide, pattern) for wide in other.patterns)
     )
 
 
 def _covers(wide: Pattern, narrow: Pattern) -> bool:
     """Whether `wide` matches every process that `narrow` matches."""
-    return (
-        (wide.exception, wide.in_command_line) == (narrow.exception, narrow.in_command_line)
-        and (narrow.exact or not wide.exact)
-        and (
-            wide.text.casefold() == narrow.text.casefold()
-            if wide.ignore_case
-            else wide.text == narrow.text and not narrow.ignore_case
-        )
-    )
+    if wide.exception != narrow.exception or wide.in_command_line != narrow.in_command_line:
+        return False
+    if wide.exact and not narrow.exact:
+        return False
+    if wide.ignore_case:
+        return wide.text.casefold() == narrow.text.casefold()
+    return wide.text == narrow.text and not narrow.ignore_case

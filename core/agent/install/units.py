@@ -145,13 +145,16 @@ def agent_unit(
         proxy: whether the service reads `PROXY_FILE`.
         follows: whether the agent has no list of its own, and follows its machine's spec.
     """
-    leaving = f" --while-labelled --while-exists {_argument(leaves_with)}" if leaves_with else ""
+    options = [FLAG] if follows else []
+    if leaves_with:
+        options += ["--while-labelled", "--while-exists", _argument(leaves_with)]
+    options += [_argument(flag) for flag in flags]
     return _AGENT.format(
         program=AGENT_PROGRAM,
         kubeconfig=_quoted(f"KUBECONFIG={kubeconfig}"),
         node_name=_quoted(f"NODE_NAME={node_name}"),
         proxy=f"\nEnvironmentFile=-{PROXY_FILE}" if proxy else "",
-        options=(f" {FLAG}" if follows else "") + leaving + "".join(f" {_argument(flag)}" for flag in flags),
+        options="".join(f" {option}" for option in options),
         removed=REMOVED,
     )
 
@@ -163,18 +166,22 @@ def options_in(unit: str) -> dict[str, str] | None:
     `unit` is the text of the systemd unit. `install` and `check` read it to reuse the installed options.
     """
     options: dict[str, str] = {}
-    for word in _words(unit, "Environment="):
+    for word in _words_of_setting(unit, "Environment="):
         variable, _, value = word.partition("=")
         if value and variable in {"KUBECONFIG", "NODE_NAME"}:
             options[variable.lower().replace("_", "-")] = value
-    command = _words(unit, "ExecStart=")
+    command = _words_of_setting(unit, "ExecStart=")
     if command[:2] != [AGENT_PROGRAM, "run"]:
         return None
+    arguments = command[2:]
+    if arguments[:2] == ["--log-format", "text"]:  # a fixed part of the unit
+        arguments = arguments[2:]
     name = ""
-    for word in command[4 if command[2:4] == ["--log-format", "text"] else 2 :]:
-        value = word
+    for word in arguments:
         if word.startswith("--"):
-            name, _, value = word[2:].partition("=")
+            name, _, value = word.removeprefix("--").partition("=")
+        else:
+            value = word  # of the previous option
         options[name] = value.replace("$$", "$")
     return options
 
@@ -184,7 +191,7 @@ def follows_node(unit: str) -> bool:
     return FLAG.removeprefix("--") in (options_in(unit) or {})
 
 
-def _words(unit: str, key: str) -> list[str]:
+def _words_of_setting(unit: str, key: str) -> list[str]:
     """Return the words of all lines of a unit that begin with `key`; none if a quote is not closed."""
     lines = [
         line.removeprefix(key) for line in unit.replace("\\\n", " ").splitlines() if line.startswith(key)

@@ -13,6 +13,10 @@ from fivespot.core.agent.matching.programs import basename, is_runtime
 
 WORD_BYTE = rb"0-9A-Za-z\x80-\xff"
 """The bytes of a word. Letters beyond ASCII are several bytes, all above 127."""
+_START_OF_ARGUMENT = rb"(?<![^ ])"
+_START_OF_NAME = rb"(?<![^ /])"
+_END_OF_ARGUMENT = rb"(?![^ ])"
+_END_OF_WORD = rb"(?![" + WORD_BYTE + rb"])"
 
 
 @attrs.frozen
@@ -57,14 +61,14 @@ class TextSearch:
         """
         self._text = text
         if exact:
-            before = rb"(?<![^ ])" if text.startswith(b"/") else rb"(?<![^ /])"
-            after = rb"(?![^ ])"
+            before = _START_OF_ARGUMENT if text.startswith(b"/") else _START_OF_NAME
+            after = _END_OF_ARGUMENT
         else:
-            before = b"" if text.startswith(b"/") else rb"(?<![^ /])"
+            before = b"" if text.startswith(b"/") else _START_OF_NAME
             # /usr/bin/vi is not /usr/bin/vim.
-            after = b"" if text.endswith(b"/") or b" " in text else rb"(?![" + WORD_BYTE + rb"])"
+            after = b"" if text.endswith(b"/") or b" " in text else _END_OF_WORD
         self._exact = exact
-        self._bounded = re.compile(before + re.escape(text) + after)
+        self._with_boundaries = re.compile(before + re.escape(text) + after)
         self._may_name_program = b"/" in text or b" " in text
 
     def finds(self, line: CommandLine) -> bool:
@@ -72,15 +76,19 @@ class TextSearch:
 
         The other paths are tried only for a text with a slash or a blank, such as `/usr/bin/java -jar`.
         """
-        if self._text in line.searched and (not self._exact or self._bounded.search(line.searched)):
+        occurs = self._text in line.searched
+        if occurs and (not self._exact or self._with_boundaries.search(line.searched)):
             return True
-        return self._may_name_program and any(
-            self._begins_in(path, whole) for path, whole in line.by_path.items() if self._text in whole
-        )
+        if not self._may_name_program:
+            return False
+        for path, line_with_path in line.by_path.items():
+            if self._text in line_with_path and self._starts_in_path(path, line_with_path):
+                return True
+        return False
 
-    def _begins_in(self, path: bytes, line: bytes) -> bool:
+    def _starts_in_path(self, path: bytes, line: bytes) -> bool:
         """Whether the text occurs in `line`, and starts within the program's `path` at its beginning."""
-        match = self._bounded.search(line, 0, len(path) + len(self._text))
+        match = self._with_boundaries.search(line, 0, len(path) + len(self._text))
         if match is None or match.start() >= len(path):
             return False
         # A folder such as /usr/local/ also contains k0s, which runs whenever the host is lent.

@@ -19,8 +19,12 @@ class Earlier(NamedTuple):
 
         A launcher still counts after it has executed another program. A hit on a process title does not last:
         sshd changes its title back when the last terminal of a connection closes.
-        A hit is a match of the process with an entry of the program list. If the read of the arguments hangs,
-        a hit on the title stays.
         """
-        only_title = self.hit.field is Field.ARGV and (facts.exe, facts.comm) == (self.exe, self.comm)
-        return self.hit if facts.started == self.started and (facts.hangs or not only_title) else None
+        if facts.started != self.started:
+            return None  # the pid was reused
+        if facts.hangs:
+            return self.hit  # the present title is unknown
+        is_same_program = (facts.exe, facts.comm) == (self.exe, self.comm)
+        if self.hit.field is Field.ARGV and is_same_program:
+            return None
+        return self.hit

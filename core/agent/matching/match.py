@@ -18,13 +18,13 @@ from fivespot.core.agent.matching.ownership import is_borrowers, is_system_job
 from fivespot.core.agent.matching.process import Exclusion, Itself, ProcessFacts, excluded_by_nature, is_agent
 from fivespot.core.agent.matching.programs import (
     INTERPRETERS,
-    bare,
     basename,
     interpreter,
     is_shell,
     only_mentions,
-    started,
+    started_program,
     undeleted,
+    without_extension,
 )
 from fivespot.core.text import one_line
 
@@ -83,17 +83,18 @@ class Matcher:
     def __init__(self, config: AgentConfig) -> None:
         """Prepare the patterns of the program list, so that matching each process of the host is cheap.
 
-        Windows programs under Wine get a second set that ignores case. `_paths` has the absolute paths in
-        patterns by their file name, to recognize a program that was started through a symbolic link.
+        Windows programs under Wine get a second set that ignores case. Absolute paths in patterns are
+        indexed, to recognize a program that was started through a symbolic link.
         """
         self.config = config
-        self._wanted, self._exceptions = _lists(config.patterns)
-        self._for_windows = _lists([attrs.evolve(pattern, ignore_case=True) for pattern in config.patterns])
-        self._paths: dict[bytes, list[bytes]] = {}
+        self._wanted, self._exceptions = _wanted_and_exceptions(config.patterns)
+        ignoring_case = [attrs.evolve(pattern, ignore_case=True) for pattern in config.patterns]
+        self._windows_wanted, self._windows_exceptions = _wanted_and_exceptions(ignoring_case)
+        self._paths_by_file_name: dict[bytes, list[bytes]] = {}
         for pattern in config.patterns:
             if pattern.text.startswith("/"):
                 path = pattern.text.encode().partition(b" ")[0]
-                self._paths.setdefault(basename(path), []).append(path)
+                self._paths_by_file_name.setdefault(basename(path), []).append(path)
 
     def possible_links(self, facts: ProcessFacts) -> list[bytes]:
         """Return the paths in patterns that may be symbolic links to the process's executable.
@@ -101,10 +102,10 @@ class Matcher:
         The caller resolves them, and adds those that are to `facts.links`. Only paths with the name by which
         the process was started are returned: `/usr/bin/vi` may link to busybox, which is also `ls`.
         """
-        if not self._paths or facts.exe is None:
+        if not self._paths_by_file_name or facts.exe is None:
             return []
         names = {facts.comm, *map(basename, facts.argv[:1])}
-        return [path for name in names for path in self._paths.get(name, ())]
+        return [path for name in names for path in self._paths_by_file_name.get(name, ())]
 
     def match(
         self,
@@ -130,10 +131,19 @@ class Matcher:
         if excluded is not None:
             return Miss(excluded)
         in_exec = facts.in_exec and not announced
-        wanted, exceptions = self._for_windows if facts.is_of_windows else (self._wanted, self._exceptions)
+        if facts.is_of_windows:
+            wanted, exceptions = self._windows_wanted, self._windows_exceptions
+        else:
+            wanted, exceptions = self._wanted, self._exceptions
         hit = _first_hit(wanted, facts, comm_is_old=in_exec) or earlier
         if hit is None:
             return UNDECIDED if in_exec else MISS
+        return self._apply_exclusions(hit, facts, itself, exceptions)
+
+    def _apply_exclusions(
+        self, hit: Hit, facts: ProcessFacts, itself: Itself, exceptions: Sequence["_Group"]
+    ) -> MatchResult:
+        """Return the hit with its executable, unless the process is not the owner's, or is an exception."""
         if facts.cgroup is None or (facts.lineage is None and itself.needs_lineage):
             return UNDECIDED
         if is_agent(facts, itself):
@@ -143,8 +153,10 @@ class Matcher:
         exe, operands = names_of(facts)
         if is_system_job(facts, (exe, *operands), hit.pattern):
             return Miss(Exclusion.SYSTEM_JOB)
-        if exceptions and (spared := _spared(exceptions, facts)):
-            return spared
+        if exceptions:
+            overriding_result = _apply_exceptions(exceptions, facts)
+            if overriding_result is not None:
+                return overriding_result
         executable = undeleted(facts.exe or facts.comm).decode(errors="backslashreplace")
         return attrs.evolve(hit, executable=one_line(executable))
 
@@ -153,7 +165,7 @@ class Matcher:
 
         `5spot-agent match` uses this to name the pattern that an excluded process would have matched.
         """
-        wanted = self._for_windows[0] if facts.is_of_windows else self._wanted
+        wanted = self._windows_wanted if facts.is_of_windows else self._wanted
         return _first_hit(wanted, facts, comm_is_old=False)
 
     def entries_of(self, hit: Hit) -> frozenset[Pattern]:
@@ -162,41 +174,44 @@ class Matcher:
         After a change of the program list, the caller compares these to decide whether an earlier hit still
         counts.
         """
-        return frozenset(it for it in self.config.patterns if it.text == hit.pattern and not it.exception)
+        return frozenset(
+            pattern
+            for pattern in self.config.patterns
+            if pattern.text == hit.pattern and not pattern.exception
+        )
 
     def words_in(self, arguments: Sequence[bytes]) -> Iterator[str]:
         """Yield the listed program names that are whole words in arguments, as `java` is in `sudo java`.
 
         That alone is not a match. `5spot-agent match` shows it as a near miss.
         """
-        return (word for argument in arguments for group in self._wanted for word in group.words_in(argument))
+        for argument in arguments:
+            for group in self._wanted:
+                yield from group.words_in(argument)
 
 
 class _Group:
     """The patterns that are compared in the same way."""
 
     def __init__(self, patterns: Sequence[Pattern], *, exact: bool, ignore_case: bool) -> None:
-        """Index patterns that share `exact` and `ignore_case`, for a fast comparison with each process.
-
-        `_commands` has the program names, and `_texts` the searches in the command line. `_longer` has the
-        names that the kernel cuts in `comm`. `_in_names` finds a name as a word in a file name, and
-        `_in_paths` in a whole path.
-        """
+        """Index patterns that share `exact` and `ignore_case`, for a fast comparison with each process."""
         self._exact = exact
-        self._fold: Callable[[bytes], bytes] = _lower if ignore_case else bytes
-        self._commands: dict[bytes, str] = {}
-        self._texts: dict[str, TextSearch] = {}
+        self._fold: Callable[[bytes], bytes] = _fold_case if ignore_case else bytes
+        self._patterns_by_name: dict[bytes, str] = {}
+        self._text_searches: dict[str, TextSearch] = {}
         for pattern in patterns:
             folded = self._fold(pattern.text.encode())
             if pattern.in_command_line:
-                self._texts[pattern.text] = TextSearch(folded, exact=exact)
+                self._text_searches[pattern.text] = TextSearch(folded, exact=exact)
             else:
-                self._commands.setdefault(folded, pattern.text)
-        self._longer = [name for name in self._commands if len(name) > COMM_BYTES]
+                self._patterns_by_name.setdefault(folded, pattern.text)
+        self._names_cut_in_comm = [name for name in self._patterns_by_name if len(name) > COMM_BYTES]
         # Do not search runtimes in folder names: /usr/lib/jvm/java-17/bin/javac is not java.
-        runtimes = [name for name in self._commands if interpreter(name) in INTERPRETERS]
-        self._in_names = _words(runtimes)
-        self._in_paths = _words([name for name in self._commands if name not in runtimes])
+        runtimes = [name for name in self._patterns_by_name if interpreter(name) in INTERPRETERS]
+        self._word_in_file_name = _whole_word_regex(runtimes)
+        self._word_in_path = _whole_word_regex(
+            [name for name in self._patterns_by_name if name not in runtimes]
+        )
 
     def hit(self, facts: ProcessFacts, *, comm_is_old: bool) -> Hit | None:
         """Return the first of these patterns that matches a process, with the matching field; else None.
@@ -205,68 +220,85 @@ class _Group:
         process is in an exec, so its `comm` may still be that of the previous program, and is ignored.
         """
         exe, operands = names_of(facts)
-        if self._commands:
+        if self._patterns_by_name:
             comm = b"" if comm_is_old else self._fold(facts.comm)
-            hit = self._by_name(facts, comm, exe, operands)
+            hit = self._hit_by_name(facts, comm, exe, operands)
             if hit is None and not self._exact:
-                hit = self._by_word(exe, operands)
+                hit = self._hit_by_word(exe, operands)
             if hit is not None:
                 return hit
-        return self._by_argument(facts, exe) if self._texts else None
+        return self._hit_by_argument(facts, exe) if self._text_searches else None
 
-    def _by_name(self, facts: ProcessFacts, comm: bytes, exe: bytes, operands: Sequence[bytes]) -> Hit | None:
+    def _hit_by_name(
+        self, facts: ProcessFacts, comm: bytes, exe: bytes, operands: Sequence[bytes]
+    ) -> Hit | None:
         """Return a hit if a pattern equals the name of the executable, `comm`, or an interpreted program.
 
-        `operands` are the scripts or modules that an interpreter runs. The kernel cuts `comm` to 15 bytes, so
-        a longer pattern also has to equal the name in the first argument, unless the read of the arguments
-        hangs.
+        `operands` are the scripts or modules that an interpreter runs.
         """
         executable = self._fold(basename(exe))
-        if pattern := self._named(executable):
+        if pattern := self._pattern_for_name(executable):
             return Hit(pattern, Field.EXE)
-        if pattern := self._named(comm):
+        if pattern := self._pattern_for_name(comm):
             return Hit(pattern, Field.COMM)
-        for long in self._longer:
-            if long[:COMM_BYTES] == comm and (
-                self._fold(basename(facts.argv[0])) == long if facts.argv else facts.hangs
-            ):
-                return Hit(self._commands[long], Field.COMM)
+        for long_name in self._names_cut_in_comm:
+            if long_name[:COMM_BYTES] == comm and self._may_have_full_name(facts, long_name):
+                return Hit(self._patterns_by_name[long_name], Field.COMM)
         for operand in operands:
-            if pattern := self._named(self._fold(basename(operand))):
+            if pattern := self._pattern_for_name(self._fold(basename(operand))):
                 return Hit(pattern, Field.OPERAND)
         return None
 
-    def _named(self, name: bytes) -> str | None:
-        """Return the pattern that equals a program's name, with or without an extension such as `.py`."""
-        return self._commands.get(name) or self._commands.get(bare(name))
+    def _may_have_full_name(self, facts: ProcessFacts, name: bytes) -> bool:
+        """Whether the first argument confirms a name that is cut in `comm`, or the read of it hangs."""
+        if not facts.argv:
+            return facts.hangs
+        return self._fold(basename(facts.argv[0])) == name
 
-    def _by_word(self, exe: bytes, operands: Sequence[bytes]) -> Hit | None:
+    def _pattern_for_name(self, name: bytes) -> str | None:
+        """Return the pattern that equals a program's name, with or without an extension such as `.py`."""
+        return self._patterns_by_name.get(name) or self._patterns_by_name.get(without_extension(name))
+
+    def _hit_by_word(self, exe: bytes, operands: Sequence[bytes]) -> Hit | None:
         """Return a hit if a pattern is a whole word in the path of the executable or of its script."""
-        for field, path in ((Field.EXE_WORD, exe), *((Field.OPERAND_WORD, operand) for operand in operands)):
-            folded = self._fold(path)
-            match = (self._in_paths and self._in_paths.search(folded)) or (
-                self._in_names and self._in_names.search(basename(folded))
-            )
-            if match:
-                return Hit(self._commands[match.group()], field)
+        pattern = self._pattern_in_path(exe)
+        if pattern is not None:
+            return Hit(pattern, Field.EXE_WORD)
+        for operand in operands:
+            pattern = self._pattern_in_path(operand)
+            if pattern is not None:
+                return Hit(pattern, Field.OPERAND_WORD)
         return None
 
-    def _by_argument(self, facts: ProcessFacts, exe: bytes) -> Hit | None:
+    def _pattern_in_path(self, path: bytes) -> str | None:
+        """Return the pattern that is a whole word in a path. A runtime counts only in the file name."""
+        folded = self._fold(path)
+        match = None
+        if self._word_in_path is not None:
+            match = self._word_in_path.search(folded)
+        if match is None and self._word_in_file_name is not None:
+            match = self._word_in_file_name.search(basename(folded))
+        return None if match is None else self._patterns_by_name[match.group()]
+
+    def _hit_by_argument(self, facts: ProcessFacts, exe: bytes) -> Hit | None:
         """Return a hit if the text of a pattern occurs in the command line."""
         paths = (exe, *facts.links)
         line = command_line(facts.argv, paths, self._fold, mentions_only=mentions_only(facts, exe))
-        return next(
-            (Hit(text, Field.ARGV) for text, search in self._texts.items() if search.finds(line)), None
-        )
+        for text, search in self._text_searches.items():
+            if search.finds(line):
+                return Hit(text, Field.ARGV)
+        return None
 
     def words_in(self, argument: bytes) -> Iterator[str]:
         """Yield the listed program names that occur in one argument as whole words, for a near miss."""
-        for words in (self._in_paths, self._in_names):
-            for match in words.finditer(self._fold(argument)) if words else ():
-                yield self._commands[match.group()]
+        for regex in (self._word_in_path, self._word_in_file_name):
+            if regex is None:
+                continue
+            for match in regex.finditer(self._fold(argument)):
+                yield self._patterns_by_name[match.group()]
 
 
-def _spared(exceptions: Sequence[_Group], facts: ProcessFacts) -> Miss | Undecided | None:
+def _apply_exceptions(exceptions: Sequence[_Group], facts: ProcessFacts) -> Miss | Undecided | None:
     """Apply the `except:` patterns to a matching process. Return None if the process still counts.
 
     Return a Miss if an exception matches, or if the process has ended before its arguments were read and has
@@ -277,10 +309,12 @@ def _spared(exceptions: Sequence[_Group], facts: ProcessFacts) -> Miss | Undecid
     if _first_hit(exceptions, facts, comm_is_old=False):
         return Miss(Exclusion.EXCEPTION)
     # A program that has ended and left nothing running does not need the machine.
-    return Miss(Exclusion.UNREAD) if facts.is_dead and not facts.argv and not facts.has_orphan else None
+    if facts.is_dead and not facts.argv and not facts.has_orphan:
+        return Miss(Exclusion.UNREAD)
+    return None
 
 
-def _lists(patterns: Sequence[Pattern]) -> tuple[list[_Group], list[_Group]]:
+def _wanted_and_exceptions(patterns: Sequence[Pattern]) -> tuple[list[_Group], list[_Group]]:
     """Split the patterns into wanted programs and `except:` entries, and prepare each part for matching."""
     wanted = [pattern for pattern in patterns if not pattern.exception]
     return _groups(wanted), _groups([pattern for pattern in patterns if pattern.exception])
@@ -288,10 +322,13 @@ def _lists(patterns: Sequence[Pattern]) -> tuple[list[_Group], list[_Group]]:
 
 def _groups(patterns: Sequence[Pattern]) -> list[_Group]:
     """Group the patterns by `exact` and `ignore_case`, so that each group is compared in one pass."""
-    alike: dict[tuple[bool, bool], list[Pattern]] = {}
+    by_options: dict[tuple[bool, bool], list[Pattern]] = {}
     for pattern in patterns:
-        alike.setdefault((pattern.exact, pattern.ignore_case), []).append(pattern)
-    return [_Group(found, exact=exact, ignore_case=folds) for (exact, folds), found in alike.items()]
+        by_options.setdefault((pattern.exact, pattern.ignore_case), []).append(pattern)
+    return [
+        _Group(members, exact=exact, ignore_case=ignore_case)
+        for (exact, ignore_case), members in by_options.items()
+    ]
 
 
 def _first_hit(groups: Sequence[_Group], facts: ProcessFacts, *, comm_is_old: bool) -> Hit | None:
@@ -305,14 +342,14 @@ def _first_hit(groups: Sequence[_Group], facts: ProcessFacts, *, comm_is_old: bo
     return None
 
 
-def _lower(text: bytes) -> bytes:
+def _fold_case(text: bytes) -> bytes:
     """Fold the case of a name for `nocase:`. Bytes that are not UTF-8 stay as they are."""
     if text.isascii():
         return text.lower()
     return text.decode(errors="surrogateescape").casefold().encode(errors="surrogateescape")
 
 
-def _words(patterns: Sequence[bytes]) -> re.Pattern[bytes] | None:
+def _whole_word_regex(patterns: Sequence[bytes]) -> re.Pattern[bytes] | None:
     """Return a regular expression that finds any of the patterns as a whole word; None without patterns."""
     if not patterns:
         return None
@@ -325,12 +362,12 @@ def names_of(facts: ProcessFacts) -> tuple[bytes, list[bytes]]:
 
     For `python3 train.py`, these are the path of Python and `[train.py]`. A pattern may name any of them.
     """
-    exe = undeleted(facts.exe) if facts.exe is not None else _claimed(facts.argv)
+    exe = undeleted(facts.exe) if facts.exe is not None else _exe_from_argv(facts.argv)
     operands: list[bytes] = []
     argv = facts.argv
     name = interpreter(basename(exe))
     while name in INTERPRETERS and len(operands) < _MAX_NESTING:
-        program = started(name, argv)
+        program = started_program(name, argv)
         if program.operand is None:
             break
         operands.append(program.operand)
@@ -339,10 +376,13 @@ def names_of(facts: ProcessFacts) -> tuple[bytes, list[bytes]]:
     return exe, operands
 
 
-def _claimed(argv: tuple[bytes, ...]) -> bytes:
+def _exe_from_argv(argv: tuple[bytes, ...]) -> bytes:
     """Return argv[0] as a stand-in for an unknown executable; empty for a title such as `nginx: worker`."""
     first = argv[0] if argv else b""
-    return b"" if any(byte <= ord(" ") for byte in first) else first.removeprefix(b"-")
+    is_title = any(byte <= ord(" ") for byte in first)
+    if is_title:
+        return b""
+    return first.removeprefix(b"-")  # a login shell has this dash
 
 
 def mentions_only(facts: ProcessFacts, exe: bytes) -> bool:
@@ -354,15 +394,17 @@ def mentions_only(facts: ProcessFacts, exe: bytes) -> bool:
     kind = interpreter(name)
     if kind not in INTERPRETERS:
         return only_mentions(name, facts.comm)
-    program = started(kind, facts.argv)
+    program = started_program(kind, facts.argv)
     if is_shell(kind):
         return program.from_code
-    return only_mentions(kind, facts.comm) or (
-        kind == b"busybox" and program.operand is not None and _applet_mentions(program.operand, program.argv)
-    )
+    if only_mentions(kind, facts.comm):
+        return True
+    if kind == b"busybox" and program.operand is not None:
+        return _applet_mentions(program.operand, program.argv)
+    return False
 
 
 def _applet_mentions(applet: bytes, argv: tuple[bytes, ...]) -> bool:
     """Whether the arguments of a busybox applet only name other programs, as for `vi` or `sh -c`."""
     name = basename(applet)
-    return started(name, argv).from_code if is_shell(name) else only_mentions(name, b"")
+    return started_program(name, argv).from_code if is_shell(name) else only_mentions(name, b"")

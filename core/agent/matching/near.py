@@ -17,7 +17,7 @@ from fivespot.core.agent.matching.match import (
     names_of,
 )
 from fivespot.core.agent.matching.process import Exclusion, Itself, ProcessFacts, is_agent
-from fivespot.core.agent.matching.programs import INTERPRETERS, basename, interpreter, launches
+from fivespot.core.agent.matching.programs import INTERPRETERS, basename, interpreter, is_launcher
 
 
 class Nearness(enum.StrEnum):
@@ -58,74 +58,76 @@ class NearMisses:
         """Prepare the real matcher, and looser ones that show why a process does not match.
 
         Each looser one drops a restriction: case, the exclusion of pods and exceptions, or `exact:`.
-        `_longer` has the names that the kernel cuts in `comm`, and `_numbered` finds a name that a digit
-        follows.
         """
         self._strict = Matcher(config)
-        self._folded = Matcher(attrs.evolve(config, ignore_case=True))
+        self._ignoring_case = Matcher(attrs.evolve(config, ignore_case=True))
         wanted = tuple(pattern for pattern in config.programs if not pattern.exception)
-        self._everywhere = Matcher(attrs.evolve(config, scope=Scope.ALL, programs=wanted))
+        self._without_exclusions = Matcher(attrs.evolve(config, scope=Scope.ALL, programs=wanted))
         inexact = tuple(attrs.evolve(pattern, exact=False) for pattern in wanted)
         self._inexact = Matcher(attrs.evolve(config, programs=inexact))
-        self._longer = [
-            (pattern.text.encode()[:COMM_BYTES], pattern.text)
-            for pattern in config.patterns
-            if not (pattern.in_command_line or pattern.exception) and len(pattern.text.encode()) > COMM_BYTES
+        names = [
+            pattern.text for pattern in config.patterns if not (pattern.in_command_line or pattern.exception)
         ]
-        self._numbered = [
-            (re.compile(re.escape(pattern.text.encode()) + rb"[0-9]", re.IGNORECASE), pattern.text)
-            for pattern in config.patterns
-            if not (pattern.in_command_line or pattern.exception)
-        ]
+        self._names_cut_in_comm = [name for name in names if len(name.encode()) > COMM_BYTES]
+        self._followed_by_digit = {
+            name: re.compile(re.escape(name.encode()) + rb"[0-9]", re.IGNORECASE) for name in names
+        }
 
     def of(self, facts: ProcessFacts, itself: Itself = NOBODY) -> NearMiss | None:
         """Return the pattern that a process almost matches, and why it does not, for `5spot-agent match`.
 
         Return None if it matches, or resembles no pattern. `itself` identifies the agent's own processes.
         """
-        answer = self._strict.match(facts, itself)
-        if answer == Miss(Exclusion.POD):
+        result = self._strict.match(facts, itself)
+        if result == Miss(Exclusion.POD):
             why = Nearness.POD if facts.in_pod else Nearness.POD_DESCENDANT
-            return self._hit_of(self._everywhere, facts, itself, why)
-        if answer == Miss(Exclusion.SYSTEM_JOB) and (hit := self._strict.by_name(facts)):
-            return NearMiss(hit.pattern, Nearness.SYSTEM_JOB)
-        if answer == Miss(Exclusion.EXCEPTION):
-            return self._hit_of(self._everywhere, facts, itself, Nearness.EXCEPTION)
-        if answer != MISS or is_agent(facts, itself):
+            return self._near_miss_by(self._without_exclusions, facts, itself, why)
+        if result == Miss(Exclusion.SYSTEM_JOB):
+            hit = self._strict.by_name(facts)
+            return NearMiss(hit.pattern, Nearness.SYSTEM_JOB) if hit else None
+        if result == Miss(Exclusion.EXCEPTION):
+            return self._near_miss_by(self._without_exclusions, facts, itself, Nearness.EXCEPTION)
+        if result != MISS or is_agent(facts, itself):
             return None
         return (
-            self._hit_of(self._folded, facts, itself, Nearness.CASE)
-            or self._hit_of(self._inexact, facts, itself, Nearness.INEXACT)
-            or self._truncated(facts)
-            or self._wrapper(facts)
-            or self._with_number(facts)
+            self._near_miss_by(self._ignoring_case, facts, itself, Nearness.CASE)
+            or self._near_miss_by(self._inexact, facts, itself, Nearness.INEXACT)
+            or self._by_truncated_comm(facts)
+            or self._by_wrapper(facts)
+            or self._by_trailing_number(facts)
         )
 
     @staticmethod
-    def _hit_of(matcher: Matcher, facts: ProcessFacts, itself: Itself, why: Nearness) -> NearMiss | None:
+    def _near_miss_by(
+        matcher: Matcher, facts: ProcessFacts, itself: Itself, why: Nearness
+    ) -> NearMiss | None:
         """Return a near miss with the reason `why` if a looser `matcher` matches the process; else None."""
-        answer = matcher.match(facts, itself)
-        return NearMiss(answer.pattern, why) if isinstance(answer, Hit) else None
+        result = matcher.match(facts, itself)
+        return NearMiss(result.pattern, why) if isinstance(result, Hit) else None
 
-    def _truncated(self, facts: ProcessFacts) -> NearMiss | None:
+    def _by_truncated_comm(self, facts: ProcessFacts) -> NearMiss | None:
         """Return a near miss if the process's `comm`, which the kernel cuts, begins a longer pattern."""
-        found = next((pattern for start, pattern in self._longer if start == facts.comm), None)
-        return NearMiss(found, Nearness.TRUNCATED) if found else None
+        for name in self._names_cut_in_comm:
+            if name.encode()[:COMM_BYTES] == facts.comm:
+                return NearMiss(name, Nearness.TRUNCATED)
+        return None
 
-    def _with_number(self, facts: ProcessFacts) -> NearMiss | None:
+    def _by_trailing_number(self, facts: ProcessFacts) -> NearMiss | None:
         """Return a near miss if a name of the process is a pattern followed by a digit, as in `idea64`."""
         if facts.in_pod:
             return None
         exe, operands = names_of(facts)
         names = (facts.comm, *map(basename, (exe, *operands)))
-        found = next((text for start, text in self._numbered if any(map(start.match, names))), None)
-        return NearMiss(found, Nearness.NUMBER) if found else None
+        for pattern, regex in self._followed_by_digit.items():
+            if any(regex.match(name) for name in names):
+                return NearMiss(pattern, Nearness.NUMBER)
+        return None
 
-    def _wrapper(self, facts: ProcessFacts) -> NearMiss | None:
+    def _by_wrapper(self, facts: ProcessFacts) -> NearMiss | None:
         """Return a near miss if the arguments of a launcher or a shell name a listed program."""
         exe, _ = names_of(facts)
         name = basename(exe)
-        if launches(name) or (interpreter(name) in INTERPRETERS and mentions_only(facts, exe)):
-            found = next(self._strict.words_in(facts.argv[1:]), None)
-            return NearMiss(found, Nearness.WRAPPER) if found else None
+        if is_launcher(name) or (interpreter(name) in INTERPRETERS and mentions_only(facts, exe)):
+            pattern = next(self._strict.words_in(facts.argv[1:]), None)
+            return NearMiss(pattern, Nearness.WRAPPER) if pattern else None
         return None

@@ -41,4 +41,8 @@ def is_system_job(facts: ProcessFacts, programs: Iterable[bytes], entry: str) ->
     """
     if _UPGRADE.search(facts.cgroup or b""):
         return True
-    return any((place := _SYSTEM_SCRIPT.match(path)) and place[0] not in entry.encode() for path in programs)
+    for path in programs:
+        system_folder = _SYSTEM_SCRIPT.match(path)
+        if system_folder and system_folder.group() not in entry.encode():
+            return True
+    return False

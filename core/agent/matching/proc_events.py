@@ -13,7 +13,7 @@ _CONNECTOR = struct.Struct("=IIIIHH")
 """Group, value, sequence, ack, length of what follows, flags."""
 _ACK_AT = _NETLINK.size + 12
 _EVENT_AT = _NETLINK.size + _CONNECTOR.size
-_KIND = struct.Struct("=I")
+_UINT32 = struct.Struct("=I")
 _DATA_AT = _EVENT_AT + 16
 """Kind, processor and time (8 bytes) come before the data."""
 _COMM_BYTES = 16
@@ -63,15 +63,19 @@ def decode(message: bytes) -> Event | None:
     """
     if len(message) < _SHORTEST:
         return None
-    (kind,) = _KIND.unpack_from(message, _EVENT_AT)
+    (kind,) = _UINT32.unpack_from(message, _EVENT_AT)
     if kind == _EXEC:
         # The process; the thread that called exec comes before it.
-        return Exec(_KIND.unpack_from(message, _DATA_AT + 4)[0])
+        (pid,) = _UINT32.unpack_from(message, _DATA_AT + 4)
+        return Exec(pid)
     if kind == _COMM:
-        name = message[_DATA_AT + 8 : _DATA_AT + 8 + _COMM_BYTES]
-        return Renamed(_KIND.unpack_from(message, _DATA_AT)[0], name.partition(b"\0")[0])
+        (pid,) = _UINT32.unpack_from(message, _DATA_AT)
+        padded_name = message[_DATA_AT + 8 : _DATA_AT + 8 + _COMM_BYTES]
+        return Renamed(pid, padded_name.partition(b"\0")[0])
     if kind == _ACK:
-        return Ack(_KIND.unpack_from(message, _ACK_AT)[0], _KIND.unpack_from(message, _DATA_AT)[0])
+        (number,) = _UINT32.unpack_from(message, _ACK_AT)
+        (error,) = _UINT32.unpack_from(message, _DATA_AT)
+        return Ack(number, error)
     return None
 
 
@@ -82,7 +86,7 @@ def subscription(number: int, *, listen: bool) -> bytes:
     short-lived programs.
     The kernel answers with an `Ack` that has `number` plus 1.
     """
-    action = _KIND.pack(_LISTEN if listen else _IGNORE)
+    action = _UINT32.pack(_LISTEN if listen else _IGNORE)
     length = _NETLINK.size + _CONNECTOR.size + len(action)
     return (
         _NETLINK.pack(length, _NLMSG_DONE, 0, 0, 0)

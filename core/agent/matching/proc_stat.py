@@ -45,21 +45,21 @@ def parse_stat(text: bytes) -> Stat | None:
     """
     opening = text.find(b"(")
     closing = text.rfind(b")")
-    rest = text[closing + 1 :].split()
-    if opening < 0 or closing < opening or len(rest) <= _STARTED:
+    fields = text[closing + 1 :].split()
+    if opening < 0 or closing < opening or len(fields) <= _STARTED:
         return None
     try:
         return Stat(
             comm=text[opening + 1 : closing],
-            state=rest[_STATE].decode("ascii"),
-            ppid=int(rest[_PPID]),
-            group=int(rest[_GROUP]),
-            session=int(rest[_SESSION]),
-            is_kernel_thread=bool(int(rest[_FLAGS]) & _PF_KTHREAD),
-            is_thread=rest[_EXIT_SIGNAL : _EXIT_SIGNAL + 1] == [b"-1"],
-            threads=int(rest[_THREADS]),
-            started=int(rest[_STARTED]),
-            exiting=bool(int(rest[_FLAGS]) & _PF_EXITING),
+            state=fields[_STATE].decode("ascii"),
+            ppid=int(fields[_PPID]),
+            group=int(fields[_GROUP]),
+            session=int(fields[_SESSION]),
+            is_kernel_thread=bool(int(fields[_FLAGS]) & _PF_KTHREAD),
+            is_thread=fields[_EXIT_SIGNAL : _EXIT_SIGNAL + 1] == [b"-1"],
+            threads=int(fields[_THREADS]),
+            started=int(fields[_STARTED]),
+            exiting=bool(int(fields[_FLAGS]) & _PF_EXITING),
         )
     except ValueError:
         return None
@@ -71,5 +71,7 @@ def is_orphan_of(ended: ProcessFacts, other: Stat, parent: Stat | None) -> bool:
     The kernel gives an orphan to init or to the user's service manager. These are in another session.
     A listed launcher that has ended still needs the host if it has left such a child.
     """
-    adopted = parent is not None and parent.session != other.session
-    return other.ppid == ended.pid or (adopted and other.group == ended.group)
+    if other.ppid == ended.pid:
+        return True
+    is_adopted = parent is not None and parent.session != other.session
+    return is_adopted and other.group == ended.group

@@ -2,6 +2,7 @@
 
 import enum
 import re
+from collections.abc import Iterator
 
 import attrs
 
@@ -91,9 +92,15 @@ def is_pod_cgroup(text: bytes) -> bool:
     The component of the pod itself decides (`pod<uid>`, `kubepods-besteffort-pod<uid>.slice`), not `kubepods`
     above it: a pod's private cgroup namespace shows its siblings as `/../../pod<uid>/...`.
     """
-    return b"pod" in text and any(
-        _POD.fullmatch(component) for line in text.split(b"\n") for component in line.split(b"/")[1:]
-    )
+    if b"pod" not in text:
+        return False
+    return any(_POD.fullmatch(component) for component in _path_components(text))
+
+
+def _path_components(cgroup: bytes) -> Iterator[bytes]:
+    """Yield the components of all paths in the text of /proc/PID/cgroup."""
+    for line in cgroup.split(b"\n"):
+        yield from line.split(b"/")[1:]
 
 
 def is_of_kubernetes(comm: bytes, state: str, cgroup: bytes) -> bool:
@@ -141,9 +148,9 @@ def exclusive_cgroup(own: bytes, first: bytes) -> bytes | None:
         first: the text of /proc/1/cgroup. If a path in it begins with `/..`, the agent has a cgroup namespace
             of its own.
     """
-    components = {component for line in own.split(b"\n") for component in line.split(b"/")[1:]}
-    apart = any(line.partition(b"/")[2].startswith(b"..") for line in first.split(b"\n"))
-    return own if UNIT in components or is_pod_cgroup(own) or apart else None
+    is_agents_unit = UNIT in _path_components(own)
+    has_own_namespace = any(line.partition(b"/")[2].startswith(b"..") for line in first.split(b"\n"))
+    return own if is_agents_unit or is_pod_cgroup(own) or has_own_namespace else None
 
 
 def exclusive_exe(exe: bytes | None) -> bytes | None:
@@ -191,11 +198,13 @@ def is_agent(facts: ProcessFacts, itself: Itself) -> bool:
     executable. The other commands of the archive run in a Python that the owner uses too. They are recognized
     by the argument `-X5spot-agent`, or by their process name.
     """
-    return (
-        (facts.pid, facts.started) in itself.family
-        or (itself.pid != 0 and itself.pid in (facts.lineage or (facts.ppid,)))
-        or (itself.cgroup is not None and facts.cgroup == itself.cgroup)
-        or (itself.exe is not None and facts.exe == itself.exe)
-        or facts.argv[1:2] == (b"-X" + NAME,)
-        or facts.comm == NAME
-    )
+    if (facts.pid, facts.started) in itself.family:
+        return True
+    ancestors = facts.lineage or (facts.ppid,)
+    if itself.pid != 0 and itself.pid in ancestors:
+        return True
+    if itself.cgroup is not None and facts.cgroup == itself.cgroup:
+        return True
+    if itself.exe is not None and facts.exe == itself.exe:
+        return True
+    return facts.argv[1:2] == (b"-X" + NAME,) or facts.comm == NAME

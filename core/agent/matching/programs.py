@@ -30,9 +30,12 @@ def undeleted(path: bytes) -> bytes:
     return path.removesuffix(DELETED)
 
 
-def bare(name: bytes) -> bytes:
+def without_extension(name: bytes) -> bytes:
     """Return a program's name without a file extension such as `.py` or `.jar`."""
-    return next((name[: -len(end)] for end in SUFFIXES if name.endswith(end) and len(name) > len(end)), name)
+    for extension in SUFFIXES:
+        if name.endswith(extension) and name != extension:
+            return name.removesuffix(extension)
+    return name
 
 
 @attrs.frozen(kw_only=True)
@@ -145,7 +148,7 @@ _NOTHING = Started(None)
 _CODE = Started(None, from_code=True)
 
 
-def started(name: bytes, argv: tuple[bytes, ...]) -> Started:
+def started_program(name: bytes, argv: tuple[bytes, ...]) -> Started:
     """Return what the interpreter `name` of INTERPRETERS runs with the command line `argv`.
 
     For `python -u train.py`, that is `train.py`. The owner may list the script, and not its interpreter.
@@ -153,9 +156,15 @@ def started(name: bytes, argv: tuple[bytes, ...]) -> Started:
     if name == _WINE_NAME:
         return _started_by_wine(argv)
     if name == _BUSYBOX:
-        rest = argv[1:] if basename(argv[0] if argv else b"") == _BUSYBOX else argv
-        return Started(rest[0], rest) if rest else _NOTHING
-    return _read(name, INTERPRETERS[name], argv)
+        # `busybox ls`, or a link with the name `ls`.
+        is_called_as_busybox = bool(argv) and basename(argv[0]) == _BUSYBOX
+        return _program_at(argv, 1 if is_called_as_busybox else 0)
+    return _program_after_options(name, INTERPRETERS[name], argv)
+
+
+def _program_at(argv: tuple[bytes, ...], index: int) -> Started:
+    """Return the program whose command line begins at `argv[index]`; no program if `argv` ends before."""
+    return Started(argv[index], argv[index:]) if index < len(argv) else _NOTHING
 
 
 def _started_by_wine(argv: tuple[bytes, ...]) -> Started:
@@ -166,73 +175,75 @@ def _started_by_wine(argv: tuple[bytes, ...]) -> Started:
     return _NOTHING
 
 
-def _read(name: bytes, grammar: Grammar, argv: tuple[bytes, ...]) -> Started:
+def _program_after_options(name: bytes, grammar: Grammar, argv: tuple[bytes, ...]) -> Started:
     """Skip an interpreter's options by its grammar, and return the script or module that it runs.
 
     The result names no program if there is none, or if the code is on the command line or standard input. The
     `NAME=value` arguments of `env` and the `@file` arguments of Java are skipped, too.
     """
-    at = 1
-    size = len(argv)
-    while at < size:
-        argument = argv[at]
-        is_option = argument[:1] == b"-" or (grammar is _SHELL and argument[:1] == b"+")
-        if argument == b"--" or (argument == b"-" and grammar is _SHELL):
-            return Started(argv[at + 1], argv[at + 1 :]) if at + 1 < size else _NOTHING
+    index = 1
+    while index < len(argv):
+        argument = argv[index]
+        ends_options = argument == b"--" or (argument == b"-" and grammar is _SHELL)
+        if ends_options:
+            return _program_at(argv, index + 1)
         if argument == b"-" and name != _ENV:
             return _CODE  # standard input
-        if not is_option:
-            if (name == _ENV and b"=" in argument) or (grammar is _JAVA and argument[:1] == b"@"):
-                at += 1
-                continue
-            return Started(argument, argv[at:])
-        found = _option(grammar, argv, at)
-        if isinstance(found, Started):
-            return found
-        at = found
+        is_option = argument.startswith(b"-") or (grammar is _SHELL and argument.startswith(b"+"))
+        if is_option:
+            program_or_next_index = _parse_option(grammar, argv, index)
+            if isinstance(program_or_next_index, Started):
+                return program_or_next_index
+            index = program_or_next_index
+            continue
+        is_variable = name == _ENV and b"=" in argument
+        is_argument_file = grammar is _JAVA and argument.startswith(b"@")
+        if not (is_variable or is_argument_file):
+            return _program_at(argv, index)
+        index += 1
     return _NOTHING
 
 
-def _option(grammar: Grammar, argv: tuple[bytes, ...], at: int) -> Started | int:
-    """Parse the option `argv[at]`. Return what it makes the interpreter run, else the next index to parse.
+def _parse_option(grammar: Grammar, argv: tuple[bytes, ...], index: int) -> Started | int:
+    """Parse the option `argv[index]`. Return what it makes the interpreter run, else the next index."""
+    argument = argv[index]
+    if grammar.clustered and not argument.startswith(b"--"):
+        return _parse_joined_letters(grammar, argv, index)
+    option, equals_sign, value = argument.partition(b"=")
+    if option in grammar.code:
+        return _CODE
+    if option in grammar.names:
+        return _program_named_by_option(argv, index, value)
+    takes_next_argument = option in grammar.values and not equals_sign
+    return index + 2 if takes_next_argument else index + 1
 
-    `grammar` says which options contain code (`-c`), name the program (`-m`), or take a value that has to be
-    skipped. Single letters may be joined, as in `-Im`.
-    """
-    argument = argv[at]
-    if argument.startswith(b"--") or not grammar.clustered:
-        option, equals, value = argument.partition(b"=")
+
+def _parse_joined_letters(grammar: Grammar, argv: tuple[bytes, ...], index: int) -> Started | int:
+    """Parse one or more single-letter options, such as `-Im`. The result is as for `_parse_option`."""
+    argument = argv[index]
+    dash_or_plus = argument[:1]
+    next_index = index + 1
+    for position in range(1, len(argument)):
+        option = dash_or_plus + argument[position : position + 1]
+        attached_value = argument[position + 1 :]
         if option in grammar.code:
             return _CODE
         if option in grammar.names:
-            return _named(argv, at, value if equals else b"")
-        return at + 2 if option in grammar.values and not equals else at + 1
-    following = at + 1
-    for place in range(1, len(argument)):
-        letter = argument[:1] + argument[place : place + 1]
-        rest = argument[place + 1 :]
-        if letter in grammar.code:
-            return _CODE
-        if letter in grammar.names:
-            return _named(argv, at, rest)
-        if letter in grammar.values:
-            if grammar.next_only:
-                following += 1
-            else:
-                return following if rest else following + 1
-        if letter in grammar.attached:
+            return _program_named_by_option(argv, index, attached_value)
+        if option in grammar.values:
+            if not grammar.next_only:
+                return next_index if attached_value else next_index + 1
+            next_index += 1
+        if option in grammar.attached:
             break
-    return following
+    return next_index
 
 
-def _named(argv: tuple[bytes, ...], at: int, value: bytes) -> Started:
-    """Return the program that the option `argv[at]` names, as in `python -m pip`.
-
-    `value` is the text attached to the option. If it is empty, the next argument is the program.
-    """
-    if value:
-        return Started(value, (value, *argv[at + 1 :]))
-    return Started(argv[at + 1], argv[at + 1 :]) if at + 1 < len(argv) else _NOTHING
+def _program_named_by_option(argv: tuple[bytes, ...], index: int, attached_value: bytes) -> Started:
+    """Return the program that the option `argv[index]` names, as in `python -mpip` or `python -m pip`."""
+    if attached_value:
+        return Started(attached_value, (attached_value, *argv[index + 1 :]))
+    return _program_at(argv, index + 1)
 
 
 _RUNTIMES = _words(
@@ -271,7 +282,7 @@ def is_runtime(name: bytes) -> bool:
     return name in _RUNTIMES
 
 
-def launches(name: bytes) -> bool:
+def is_launcher(name: bytes) -> bool:
     """Whether a program starts the one that its arguments name: sudo, timeout and their like."""
     return name in _LAUNCHERS
 

@@ -35,6 +35,19 @@ def next_scan(previous: Scan, pids: Sequence[int]) -> Scan:
     """
     listed = frozenset(pids)
     new = listed - previous.listed
-    turn = ([pid for pid in pids if pid > previous.last][:IN_TURN] + list(pids[:IN_TURN]))[:IN_TURN]
-    due = new | (previous.new & listed) | frozenset(turn)
-    return Scan(due, listed, new if previous.listed else frozenset(), turn[-1] if turn else 0)
+    new_in_previous_scan = previous.new & listed
+    in_turn = _next_in_turn(pids, after=previous.last)
+    is_first_scan = not previous.listed
+    return Scan(
+        due=new | new_in_previous_scan | frozenset(in_turn),
+        listed=listed,
+        new=frozenset() if is_first_scan else new,
+        last=in_turn[-1] if in_turn else 0,
+    )
+
+
+def _next_in_turn(pids: Sequence[int], after: int) -> list[int]:
+    """Return the next `IN_TURN` pids above `after`. At the end of the list, go on from its start."""
+    higher = [pid for pid in pids if pid > after][:IN_TURN]
+    from_start = pids[: IN_TURN - len(higher)]
+    return [*higher, *from_start]

@@ -19,18 +19,16 @@ def ends_after(
 ) -> dict[int, datetime]:
     """Return until when each user keeps the host, by uid, after `asker` has run `request --until`.
 
-    An `until` in the past cancels.
-
-    A privileged user shortens all ends. Other users change only their own end. Their first request adds no
-    end if another user's end is later.
-    `ends` has each user's end time before this request. A privileged user is root, or in `request_group`.
+    An `until` in the past cancels. A privileged user shortens all `ends`. Other users change only their own
+    end. Their first request adds no end if another user's end is later.
     """
-    running = {uid: end for uid, end in ends.items() if now < end}
+    new_ends = {uid: end for uid, end in ends.items() if now < end}
     if asker.is_privileged:
-        running = {uid: min(end, until) for uid, end in running.items()}
-    if asker.uid in running or all(end <= until for end in running.values()):
-        running[asker.uid] = until
-    return {uid: end for uid, end in running.items() if now < end}
+        new_ends = {uid: min(end, until) for uid, end in new_ends.items()}
+    has_own_end = asker.uid in new_ends
+    if has_own_end or all(end <= until for end in new_ends.values()):
+        new_ends[asker.uid] = until
+    return {uid: end for uid, end in new_ends.items() if now < end}
 
 
 def overruling_author(ends: Mapping[int, datetime], until: datetime) -> int | None:
@@ -39,4 +37,5 @@ def overruling_author(ends: Mapping[int, datetime], until: datetime) -> int | No
     `ends` has each user's end time. The reply to a `request --until` or `--cancel` names this user as the
     reason why the host stays out for longer.
     """
-    return max((uid for uid, end in ends.items() if end > until), key=ends.__getitem__, default=None)
+    uids_with_later_end = [uid for uid, end in ends.items() if end > until]
+    return max(uids_with_later_end, key=lambda uid: ends[uid], default=None)

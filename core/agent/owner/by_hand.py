@@ -8,11 +8,11 @@ from fivespot.core.agent.matching.process import ProcessFacts
 from fivespot.core.agent.owner.status import (
     HOW_TO_KEEP,
     Loan,
+    hold_and_presence_lines,
     keep_lines,
     lent_line,
     limits_of_request,
-    other_causes,
-    request_state,
+    request_lines,
 )
 
 _CANNOT_KEEP: Final = (
@@ -70,20 +70,21 @@ def answer_to_request(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
     It succeeds if the cluster has the request, or none is needed. The lines say how far the request is, what
     keeps the host out, and which pods no request stops. Times are in `zone`, by default that of the host.
     """
-    lines = _about_the_loan(loan, zone)
-    kept = list(keep_lines(loan, zone))
+    lines = _opening_lines(loan, zone)
+    about_keep = list(keep_lines(loan, zone))
     if loan.is_settled and loan.is_idle:
-        lines += [
-            "The cluster has obeyed your request."
-            if loan.just_requested
-            else "So this request has no effect."
-        ]
-        if not kept and not loan.hold:
-            lines.append(
-                f"It may be lent later. {HOW_TO_KEEP}" if loan.is_closed else "It may be lent later."
-            )
-    causes = other_causes(loan) if loan.is_closed else []
-    return CommandReply(loan.is_settled, [*lines, *kept, *causes, *limits_of_request(loan)])
+        if loan.just_requested:
+            lines.append("The cluster has obeyed your request.")
+        else:
+            lines.append("So this request has no effect.")
+        if not about_keep and not loan.hold:
+            hint = f" {HOW_TO_KEEP}" if loan.is_closed else ""
+            lines.append(f"It may be lent later.{hint}")
+    lines += about_keep
+    if loan.is_closed:
+        lines += hold_and_presence_lines(loan)
+    lines += limits_of_request(loan)
+    return CommandReply(ok=loan.is_settled, lines=lines)
 
 
 def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
@@ -92,12 +93,18 @@ def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
     It succeeds only if the Node has the keep, and the host is requested or needs no request. The lines say
     until when the host is kept, or why it is not.
     """
-    plain = loan.node is not None and loan.node.is_plain
-    kept = list(keep_lines(loan, zone)) or [_NOT_KEPT if plain else _CANNOT_KEEP]
+    about_keep = list(keep_lines(loan, zone))
+    if not about_keep:
+        can_be_kept = loan.node is not None and loan.node.is_plain
+        about_keep = [_NOT_KEPT if can_be_kept else _CANNOT_KEEP]
     ok = loan.is_settled and loan.is_kept and loan.waiting_until is None
-    return CommandReply(
-        ok, [*_about_the_loan(loan, zone), *kept, *other_causes(loan), *limits_of_request(loan)]
-    )
+    lines = [
+        *_opening_lines(loan, zone),
+        *about_keep,
+        *hold_and_presence_lines(loan),
+        *limits_of_request(loan),
+    ]
+    return CommandReply(ok, lines)
 
 
 def has_nothing_to_keep(loan: Loan, *, was_kept: bool) -> bool:
@@ -115,7 +122,7 @@ def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> Co
     `before` and `loan` are the agent's knowledge before and after the command. It fails if the cancellation
     has not reached the Node. The lines also say what else keeps the host from being lent.
     """
-    causes = other_causes(loan)
+    causes = hold_and_presence_lines(loan)
     if loan.waiting_until is not None:
         return CommandReply(ok=False, lines=[lent_line(loan), *keep_lines(loan, zone), *causes])
     if before.is_kept or before.waiting_until is not None:
@@ -128,12 +135,12 @@ def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> Co
     )
 
 
-def _about_the_loan(loan: Loan, zone: tzinfo | None) -> list[str]:
+def _opening_lines(loan: Loan, zone: tzinfo | None) -> list[str]:
     """Return the first lines of a reply: whether the machine is lent, or how far the request is."""
     if loan.problem or loan.runs_kubernetes:
-        return [lent_line(loan), *request_state(loan, zone)]
+        return [lent_line(loan), *request_lines(loan, zone)]
     if loan.node is None or loan.is_idle:
         return [lent_line(loan)]
     if not loan.node.requested or loan.overdue_since is not None or loan.is_unmanaged:
-        return list(request_state(loan, zone))
+        return list(request_lines(loan, zone))
     return [_DELIVERED] if loan.node.labelled else [_DELIVERED, _MAY_BE_IGNORED]

@@ -41,25 +41,34 @@ class Match:
 def was_lent(match: Match, node: NodeState, uptime: float) -> bool:
     """Whether the Node's present loan had already begun when the match happened.
 
-    Only durations are compared, so a wrong clock on the host does no harm.
-
-    A Node of Cluster API is lent from its creation, and a plain Node from `lent_since`.
-    On a closed Node with pods of borrowers, each match counts.
-    A match is a cause to request the host, such as the start of a listed program. One from before the loan
-    must not end it. `match.uid` identifies the loan that the agent knew then, and `uptime` is the present
-    time.
+    A match from before the loan must not end it. Only durations are compared, so a wrong clock on the host
+    does no harm. `uptime` is the present time.
     """
-    waited = uptime - match.uptime
     if node.closed:
-        return not node.is_idle
+        return not node.is_idle  # while pods of borrowers remain, each match counts
+    match_age = uptime - match.uptime
     if node.lent_since:
-        # Without a usable time, the owner gets the machine. A bare uid: the Node was open before its claim.
-        if node.lent_for is None or node.lent_for < 0 or match.uid in {node.loan_id, node.uid}:
-            return True
-        return waited <= max(_IN_DOUBT, node.lent_for + _ROUNDING)
-    if match.uid:
-        return match.uid == node.uid or waited <= node.age - _ROUNDING
-    return waited <= max(_AT_ONCE, node.age if match.uid is None else node.age - _ROUNDING)
+        return _was_plain_node_lent(match, node, match_age)
+    return _did_node_exist(match, node, match_age)
+
+
+def _was_plain_node_lent(match: Match, node: NodeState, match_age: float) -> bool:
+    """Whether the match happened after `lent_since`. Without a usable time, the owner gets the machine."""
+    if node.lent_for is None or node.lent_for < 0:
+        return True
+    # A bare uid: the Node was open before its claim.
+    was_loan_known = match.uid in {node.loan_id, node.uid}
+    return was_loan_known or match_age <= max(_IN_DOUBT, node.lent_for + _ROUNDING)
+
+
+def _did_node_exist(match: Match, node: NodeState, match_age: float) -> bool:
+    """Whether the match happened after the creation of a Node of Cluster API, which begins its loan."""
+    if match.uid is None:  # the agent had not read the Node
+        return match_age <= max(_AT_ONCE, node.age)
+    least_node_age = node.age - _ROUNDING
+    if not match.uid:  # the agent had found no loan
+        return match_age <= max(_AT_ONCE, least_node_age)
+    return match.uid == node.uid or match_age <= least_node_age
 
 
 def awaits_kubelet(
@@ -71,6 +80,10 @@ def awaits_kubelet(
     The agent writes no request to a Node whose ids differ from the host's. The match waits for a limited
     time, and only if the other ids agree and a request would end pods.
     """
-    after_report = attrs.evolve(node.identity, boot_id=host.boot_id)
-    waited = uptime - max(match.uptime, online_since)
-    return not (node.is_idle or identity_problem("", host, after_report)) and waited < _KUBELET_START
+    if node.is_idle:
+        return False
+    identity_after_report = attrs.evolve(node.identity, boot_id=host.boot_id)
+    if identity_problem("", host, identity_after_report):
+        return False
+    seconds_waited = uptime - max(match.uptime, online_since)
+    return seconds_waited < _KUBELET_START

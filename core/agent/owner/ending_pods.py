@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 from fivespot.core.agent.matching.process import is_pod_cgroup
 
 _SERVICE: Final = re.compile(r"(?:/[\w.-]+\.slice)+/(\w[\w.-]*\.service)(?:/.*)?", re.ASCII)
-_OF_KUBELET: Final = ("kubelet", "k0s", "k3s", "rke2", "snap.microk8s.")
+_KUBELET_UNIT_PREFIXES: Final = ("kubelet", "k0s", "k3s", "rke2", "snap.microk8s.")
 """How the name of a kubelet's unit begins. k0s can put its kubelet into the unit of Docker's containerd."""
 _PODS_GROUP: Final = re.compile(r"(?:/\w[\w.-]*)*?/(?:\w[\w.-]*-)?kubepods(?:\.slice)?(?=/)", re.ASCII)
 _MOUNT: Final = "/sys/fs/cgroup"
@@ -35,6 +35,11 @@ class _Group(NamedTuple):
         """The first component of the control group's path, such as `system.slice`."""
         return self.path.split("/")[1]
 
+    @property
+    def is_top(self) -> bool:
+        """Whether the control group is directly below the root."""
+        return self.path.count("/") == 1
+
 
 def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list[str]:
     """Return the lines that tell the owner which commands end the pods, and how to undo that.
@@ -45,20 +50,23 @@ def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list
     is in a unit of its own.
     The owner needs these commands when no controller answers a request. The agent only prints them.
     """
-    running = set(_services_with_kubelets(processes))
-    services = {it for it in running if it.startswith(_OF_KUBELET)} or {enabled_service}
+    running_services = set(_services_with_kubelets(processes))
+    kubelet_services = {service for service in running_services if service.startswith(_KUBELET_UNIT_PREFIXES)}
     groups = _groups_of_pods(processes)
     # Of two clusters on one host, one is the owner's.
-    if len(services) > 1 or len(groups) > 1 or not (service := services.pop()):
+    if len(kubelet_services) > 1 or len(groups) > 1:
+        return []
+    service = kubelet_services.pop() if kubelet_services else enabled_service
+    if not service:
         return []
     undo = [
         "Tell your IT department. When you no longer need the machine, restart it, or type:",
         f"  sudo systemctl start {service}",
     ]
-    if not groups and any(is_pod_cgroup(it.cgroup) for it in processes):
+    if not groups and any(is_pod_cgroup(process.cgroup) for process in processes):
         # The kubelet's pods may be among these, and to stop only the kubelet would end none.
-        return [] if running else [f"{service} is stopped.", *undo]
-    if not groups and not running:
+        return [] if running_services else [f"{service} is stopped.", *undo]
+    if not groups and not running_services:
         return [f"{service} is stopped, and no pod runs, so the machine is yours.", *undo]
     return [
         "If the other people's work goes on, end it like this. Your own programs and containers stay:",
@@ -78,11 +86,15 @@ def _kill_command(group: _Group) -> str:
 def _services_with_kubelets(processes: Sequence[HostProcess]) -> Iterator[str]:
     """Yield the unit of each kubelet. One in a container, as with kind or k3d, has no unit of the host."""
     for process in processes:
-        if process.is_kubelet:
-            paths = _paths(process.cgroup)
-            named = paths.get("name=systemd", "/")
-            if found := _SERVICE.fullmatch(paths.get("", "") if named == "/" else named):
-                yield found[1]
+        if not process.is_kubelet:
+            continue
+        paths = _paths_by_controller(process.cgroup)
+        path = paths.get("name=systemd", "/")
+        if path == "/":
+            path = paths.get("", "")  # cgroup v2
+        service = _SERVICE.fullmatch(path)
+        if service:
+            yield service[1]
 
 
 def _groups_of_pods(processes: Sequence[HostProcess]) -> list[_Group]:
@@ -91,26 +103,32 @@ def _groups_of_pods(processes: Sequence[HostProcess]) -> list[_Group]:
     That is `kubepods`, also below a `cgroupRoot`. The owner's kind or minikube has such a group, too, but
     below one with other processes, such as `system.slice` or `docker`.
     """
-    of_pods: set[_Group] = set()
-    shared: set[str] = set()
+    pod_groups: set[_Group] = set()
+    tops_with_other_processes: set[str] = set()
     for process in processes:
         group = _group_of(process.cgroup)
-        if found := _PODS_GROUP.match(group.path):
-            of_pods.add(_Group(group.mount, found[0]))
+        kubepods = _PODS_GROUP.match(group.path)
+        if kubepods:
+            pod_groups.add(_Group(group.mount, kubepods.group()))
         else:
-            shared.add(group.top)
-    return sorted(it for it in of_pods if it.path.count("/") == 1 or it.top not in shared)
+            tops_with_other_processes.add(group.top)
+    return sorted(group for group in pod_groups if group.is_top or group.top not in tops_with_other_processes)
 
 
 def _group_of(cgroup: bytes) -> _Group:
     """Return the control group in a /proc/PID/cgroup: that of v1's memory controller, else that of v2."""
-    paths = _paths(cgroup)
+    paths = _paths_by_controller(cgroup)
     if "memory" in paths:
         return _Group(f"{_MOUNT}/memory", paths["memory"])
     return _Group(_MOUNT, paths.get("", "/"))
 
 
-def _paths(cgroup: bytes) -> dict[str, str]:
+def _paths_by_controller(cgroup: bytes) -> dict[str, str]:
     """Return the cgroup paths in a /proc/PID/cgroup by their controllers. The key for cgroup v2 is empty."""
-    lines = (line.split(":", 2) for line in cgroup.decode(errors="replace").split("\n"))
-    return {fields[1]: fields[2] for fields in lines if fields[2:] and fields[2].startswith("/")}
+    paths = {}
+    for line in cgroup.decode(errors="replace").split("\n"):
+        _hierarchy_id, _, rest = line.partition(":")
+        controller, _, path = rest.partition(":")
+        if path.startswith("/"):
+            paths[controller] = path
+    return paths

@@ -51,30 +51,38 @@ class Keep:
         `authors` stores each user's end as seconds before the end of the whole keep. The caller needs the
         times to decide who may shorten the keep.
         """
-        end = later(self.until, -node.skew) if node and self.node_uid else self.waiting(node, now, uptime)
-        return {uid: end - timedelta(seconds=before) for uid, before in self.authors} if end else {}
+        if node is not None and self.node_uid:
+            end: datetime | None = later(self.until, -node.skew)
+        else:
+            end = self.waiting(node, now, uptime)
+        if end is None:
+            return {}
+        return {uid: end - timedelta(seconds=seconds_earlier) for uid, seconds_earlier in self.authors}
 
     def waiting(self, node: NodeState | None, now: datetime, uptime: float) -> datetime | None:
         """Return the end time that still has to be written to this Node; None if there is none.
 
         The time is by the host's present clock. A time in the past means that the keep is cancelled.
-        A keep that was written before (`node_uid`) is due again only for another plain Node, or if `node` is
-        None. Until a reboot, an unwritten one is counted by `uptime`, so that a change of the wall clock does
-        not change its length.
         """
-        latest = now + min(timedelta(seconds=self.seconds), LONGEST_KEEP)
-        by_cluster = later(self.until, -node.skew) if node is not None else self.until
-        if self.node_uid:
-            # On the same Node, an administrator may remove the end.
-            is_new = node is None or (node.is_plain and node.uid != self.node_uid)
-            return min(by_cluster, latest) if is_new and now < by_cluster else None
+        latest_end = now + min(timedelta(seconds=self.seconds), LONGEST_KEEP)
+        end_if_cluster_time = later(self.until, -node.skew) if node is not None else self.until
+        was_written = bool(self.node_uid)
+        if was_written:
+            # Only another plain Node gets it again. On the same Node, an administrator may remove the end.
+            lacks_keep = node is None or (node.is_plain and node.uid != self.node_uid)
+            if lacks_keep and now < end_if_cluster_time:
+                return min(end_if_cluster_time, latest_end)
+            return None
         if self.uptime is None:
-            # The reboot may have changed the clock. Take one by which the keep applies.
-            return next(
-                (it for it in (self.until, by_cluster) if now < it <= latest), min(self.until, latest)
-            )
-        counted = now + timedelta(seconds=self.uptime + self.seconds - uptime)
-        return min(self.until if abs(counted - self.until) < timedelta(seconds=1) else counted, latest)
+            # A reboot may have changed the clock. Take one by which the keep applies.
+            for end in (self.until, end_if_cluster_time):
+                if now < end <= latest_end:
+                    return end
+            return min(self.until, latest_end)
+        # Count by the uptime, so that a change of the wall clock does not change the keep's length.
+        end_by_uptime = now + timedelta(seconds=self.uptime + self.seconds - uptime)
+        clocks_agree = abs(end_by_uptime - self.until) < timedelta(seconds=1)
+        return min(self.until if clocks_agree else end_by_uptime, latest_end)
 
 
 def keep_of(ends: Mapping[int, datetime], now: datetime, uptime: float) -> Keep:
@@ -130,12 +138,13 @@ def with_keeping(
 
     If the Node cannot get the keep, as after repeated `refusals`, the match gets a reason with a lasting
     hold. Only that prevents an endless series of loans and requests.
-    A match is a cause to request the host. The result is None if there is no such cause.
     """
-    kept = node.is_kept(now) if waiting is None else now < waiting
-    if match is None and kept and not node.is_idle:
+    is_kept = node.is_kept(now) if waiting is None else now < waiting
+    if match is None:
+        if not is_kept or node.is_idle:
+            return None
         match = Match(reason=KEEP_REASON, at=now, uptime=0, uid=node.loan_id)
-    unrecorded = not node.is_plain or (kept and refusals >= REFUSED_FOR_GOOD)
-    if match is not None and match.reason == KEEP_REASON and unrecorded:
+    node_cannot_get_keep = not node.is_plain or (is_kept and refusals >= REFUSED_FOR_GOOD)
+    if match.reason == KEEP_REASON and node_cannot_get_keep:
         return attrs.evolve(match, reason=_UNRECORDED)
     return match

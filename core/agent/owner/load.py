@@ -5,7 +5,7 @@ count the kubelet, and a borrower's Docker, as the owner.
 """
 
 from collections.abc import Mapping
-from typing import Final
+from typing import Final, NamedTuple
 
 import attrs
 
@@ -19,18 +19,24 @@ BUSY: Final = reason_of_trigger(features.LOAD, "busy")
 """The reason of a request. It has no number, since everyone who can read the Node sees it."""
 
 
+class _Total(NamedTuple):
+    """The time of a reading, and the processor seconds of all groups from the first reading until then."""
+
+    at: float
+    used: float
+
+
 @attrs.frozen
 class ProcessorUsage:
     """The recent processor time of the owner's groups, in seconds.
 
     Attributes:
         counters: the total processor time of each group at the last reading.
-        totals: the time of each reading, and what all groups have used from the first reading until then.
-            Only the first one may be older than the window.
+        totals: one for each reading. Only the first one may be older than the window.
     """
 
     counters: Mapping[str, float] = attrs.Factory(dict)
-    totals: tuple[tuple[float, float], ...] = ()
+    totals: tuple[_Total, ...] = ()
 
     def after(self, now: float, counters: Mapping[str, float]) -> "ProcessorUsage":
         """Return the usage with another reading. A group that is new, or made anew, counts from now on.
@@ -38,22 +44,26 @@ class ProcessorUsage:
         `counters` has the total processor seconds of each of the owner's control groups. Only the readings
         that the average over `WINDOW` needs are kept. After a longer gap, the measurement starts again.
         """
-        if self.totals and now - self.totals[-1][0] > WINDOW:
+        if self.totals and now - self.totals[-1].at > WINDOW:
             return ProcessorUsage().after(now, counters)  # a suspend would dilute the next window
-        used = sum(max(0.0, it - self.counters.get(group, it)) for group, it in counters.items())
-        totals = (*self.totals, (now, used + (self.totals[-1][1] if self.totals else 0.0)))
-        older = sum(at <= now - WINDOW for at, _ in totals)
-        return ProcessorUsage(counters, totals[max(0, older - 1) :])
+        used_before = self.totals[-1].used if self.totals else 0.0
+        used_since = sum(
+            max(0.0, counter - self.counters.get(group, counter)) for group, counter in counters.items()
+        )
+        totals = (*self.totals, _Total(now, used_since + used_before))
+        count_before_window = sum(total.at <= now - WINDOW for total in totals)
+        first_needed = max(0, count_before_window - 1)
+        return ProcessorUsage(counters, totals[first_needed:])
 
     @property
     def seconds(self) -> float:
         """The time that the readings cover."""
-        return self.totals[-1][0] - self.totals[0][0] if self.totals else 0.0
+        return self.totals[-1].at - self.totals[0].at if self.totals else 0.0
 
     @property
     def used(self) -> float:
         """The processor time that the groups have used during `seconds`."""
-        return self.totals[-1][1] - self.totals[0][1] if self.totals else 0.0
+        return self.totals[-1].used - self.totals[0].used if self.totals else 0.0
 
     @property
     def cores(self) -> float:

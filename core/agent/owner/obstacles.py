@@ -56,17 +56,20 @@ def idle_times(settings: Mapping[str, str]) -> IdleTimes:
         """Return the number in a setting, which `gsettings` may print with its type, as in `uint32 300`."""
         return int(settings[f"org.gnome.{key}"].split()[-1])
 
-    blank = number("desktop.session idle-delay")
-    sleep = "settings-daemon.plugins.power sleep-inactive-ac"
+    blank_after = number("desktop.session idle-delay")
+    sleep_key = "settings-daemon.plugins.power sleep-inactive-ac"
     locks = (
         settings["org.gnome.desktop.screensaver lock-enabled"] == "true"
         and settings["org.gnome.desktop.lockdown disable-lock-screen"] == "false"
     )
-    suspends = settings[f"org.gnome.{sleep}-type"] in {"'suspend'", "'hibernate'"}
-    return IdleTimes(
-        lock=blank + number("desktop.screensaver lock-delay") if locks and blank else None,
-        suspend=(number(f"{sleep}-timeout") or None) if suspends else None,
-    )
+    suspends = settings[f"org.gnome.{sleep_key}-type"] in {"'suspend'", "'hibernate'"}
+    lock_after = None
+    if locks and blank_after:
+        lock_after = blank_after + number("desktop.screensaver lock-delay")
+    suspend_after = None
+    if suspends:
+        suspend_after = number(f"{sleep_key}-timeout") or None  # 0 is never
+    return IdleTimes(lock=lock_after, suspend=suspend_after)
 
 
 @attrs.frozen(kw_only=True)
@@ -113,8 +116,8 @@ def session_count(sessions: Sequence[Session]) -> str:
 
     A desktop counts as locked while a greeter has its screen.
     """
-    desktops = [it for it in sessions if it.is_desktop and not it.has_ended]
-    locked = sum(sign_at(it, sessions) is None for it in desktops)
+    desktops = [session for session in sessions if session.is_desktop and not session.has_ended]
+    locked = sum(sign_at(session, sessions) is None for session in desktops)
     return f"{counted(len(desktops), 'desktop session')}, {locked} locked"
 
 
@@ -123,68 +126,79 @@ def obstacles(desk: Desk) -> list[str]:
 
     Each is a sentence with its remedy.
     """
-    of_desktops = (*_of_sessions(desk), *_of_remote_desktops(desk)) if desk.on_unlock else ()
-    found = (*_of_owner(desk), *of_desktops, *_of_sleep(desk))
-    return list(dict.fromkeys(found))
+    warnings = list(_owner_warnings(desk))
+    if desk.on_unlock:
+        warnings += _session_warnings(desk)
+        warnings += _remote_desktop_warnings(desk)
+    warnings += _sleep_warnings(desk)
+    return list(dict.fromkeys(warnings))
 
 
-def _of_owner(desk: Desk) -> Iterator[str]:
+def _owner_warnings(desk: Desk) -> Iterator[str]:
     """Yield a warning for a keep, a hold, and each listed program that keeps the host from being lent."""
-    if (node := desk.node) is None:
+    node = desk.node
+    if node is None:
         return
+    absence_ends_hold = node.hold is RequestCause.PRESENCE and desk.waits
     if node.is_kept(desk.now):
         yield "the owner keeps this host, so it is not lent; `5spot-agent request --cancel` ends that"
-    elif node.hold is not None and not (node.hold is RequestCause.PRESENCE and desk.waits):
+    elif node.hold is not None and not absence_ends_hold:
         yield "this host was taken back, so it is not lent; `5spot reclaim status` says until when"
     if desk.waits:
         for entry in desk.matches:
             yield f"the host is not lent while {entry} runs; if that is all day, list a narrower entry"
 
 
-def _of_sessions(desk: Desk) -> Iterator[str]:
+def _session_warnings(desk: Desk) -> Iterator[str]:
     """Yield a warning for each session whose screen lock the agent may never see.
 
     With `onUnlock`, such a session keeps the host from being lent, or its unlock does not give the host back.
     `desk.waits` means that a loan waits for the owner's absence (`awayFor`).
     """
-    so = "the host is lent only after a logout" if desk.waits else "an unlock does not give the host back"
-    silent = [
+    consequence = (
+        "the host is lent only after a logout" if desk.waits else "an unlock does not give the host back"
+    )
+    silent_lockers = [
         locker
         for process, locker, helper in _SILENT_LOCKERS
         if process in desk.programs and helper not in desk.programs
     ]
-    for it in desk.sessions:
-        sign = sign_at(it, desk.sessions)
-        desktop = f"the desktop of uid {it.uid}"
-        times = desk.gnome.get(it.uid)
-        if sign is not None and it.is_console:
+    for session in desk.sessions:
+        sign = sign_at(session, desk.sessions)
+        desktop = f"the desktop of uid {session.uid}"
+        times = desk.gnome.get(session.uid)
+        if sign is not None and session.is_console:
             until = "is not lent before that user logs out" if desk.waits else "stays lent under that user"
             yield (
-                f"uid {it.uid} is logged in at the text console, so the host {until}, "
+                f"uid {session.uid} is logged in at the text console, so the host {until}, "
                 f"unless a desktop that was started there reports a lock; {_PAGE}"
             )
-        elif it.is_desktop and not it.has_ended and times is not None and times.lock is None:
+        elif session.is_desktop and not session.has_ended and times is not None and times.lock is None:
             yield (
-                f"{desktop} does not lock by itself; unless its user locks it, {so}; "
+                f"{desktop} does not lock by itself; unless its user locks it, {consequence}; "
                 "turn on Blank Screen and Automatic Screen Lock in GNOME's settings"
             )
         elif sign is None:
             continue
-        elif silent:
-            yield f"{silent[0]} does not tell logind of its lock, so {so}; {_PAGE}"
+        elif silent_lockers:
+            yield f"{silent_lockers[0]} does not tell logind of its lock, so {consequence}; {_PAGE}"
         elif not _REPORTING.intersection(desk.programs):
             yield (
                 f"{desktop} reports no lock now; lock it, and repeat this command over SSH: "
-                f"if this warning stays, {so}; {_PAGE}"
+                f"if this warning stays, {consequence}; {_PAGE}"
             )
 
 
-def _of_remote_desktops(desk: Desk) -> Iterator[str]:
+def _remote_desktop_warnings(desk: Desk) -> Iterator[str]:
     """Yield a warning for each remote desktop that logind does not show."""
     # xrdp starts such a server, too, and does tell logind of the desktop.
-    known = {it.uid for it in desk.sessions if it.is_desktop and not it.is_local and not it.has_ended}
+    uids_shown_by_logind = {
+        session.uid
+        for session in desk.sessions
+        if session.is_desktop and not session.is_local and not session.has_ended
+    }
     for process, uid in desk.remote_desktops:
-        if uid not in known:
+        if uid not in uids_shown_by_logind:
             yield (
                 f"uid {uid} has a desktop of {REMOTE_DESKTOPS[process]}, which logind does not show, "
                 f"so the host is lent while that user works; add {process} to the machine's programs, "
@@ -192,23 +206,23 @@ def _of_remote_desktops(desk: Desk) -> Iterator[str]:
             )
 
 
-def _of_sleep(desk: Desk) -> Iterator[str]:
+def _sleep_warnings(desk: Desk) -> Iterator[str]:
     """Yield the warnings of `check` about a host that may suspend under its pods, or not wake for a loan."""
     if desk.lacks_network_hook:
         yield (
             "NetworkManager ends the network at a suspend before the pods can end; "
             "run `5spot-agent install` again"
         )
-    if (node := desk.node) is None:
+    node = desk.node
+    if node is None:
         return
     for uid, times in desk.gnome.items():
         if times is None:
             yield f"GNOME's settings of uid {uid} cannot be read, so its idle times are unknown; use sudo"
         elif times.suspend is not None and not node.wants_timer:
-            greeter = not any(it.uid == uid and it.is_of_person for it in desk.sessions)
-            yield from _of_idle_suspend(
-                node, times.suspend, 0 if greeter or not desk.on_unlock else times.lock
-            )
+            is_greeter = not any(session.uid == uid and session.is_of_person for session in desk.sessions)
+            lock_after = 0 if is_greeter or not desk.on_unlock else times.lock
+            yield from _idle_suspend_warnings(node, times.suspend, lock_after)
     if desk.needed is not None and (node.wants_timer or lock_end(node)):
         yield f"the host is not kept awake now, because {NEEDED_BECAUSE[desk.needed]}"
     if desk.autosuspend_ignores_lock and (node.wants_timer or node.awake_until is not None):
@@ -223,23 +237,23 @@ def _of_sleep(desk: Desk) -> Iterator[str]:
         yield f"systemd has no timer for {WAKE_UP.path}; check that the agent runs, and read its log"
 
 
-def _of_idle_suspend(node: NodeState, suspend: int, lock: int | None) -> Iterator[str]:
+def _idle_suspend_warnings(node: NodeState, suspend_after: int, lock_after: int | None) -> Iterator[str]:
     """Yield the warnings about GNOME's idle suspend, for a host without a wake-up timer.
 
-    `suspend` and `lock` are the idle seconds after which GNOME does each. The owner's absence counts from the
-    lock.
+    The times are idle seconds. The owner's absence counts from the lock.
     """
-    after = f"GNOME suspends this host after {_time(suspend)} without input"
+    it_suspends = f"GNOME suspends this host after {_duration_text(suspend_after)} without input"
     if not node.closed and node.awake_until is None:
-        yield f"{after}, also under its pods; set {KEEP_AWAKE.path}"
+        yield f"{it_suspends}, also under its pods; set {KEEP_AWAKE.path}"
     if node.is_plain:
-        yield f"{after}, and the Node names no time to wake it for a loan; set {WAKE_UP.path}"
-    if node.away_for is not None and lock is not None:
-        lent = lock + needed_absence(node.away_for.seconds)
-        if lent >= suspend:
-            yield f"{after}, but it is lent only after {_time(lent)}; shorten {AWAY_FOR.path}"
+        yield f"{it_suspends}, and the Node names no time to wake it for a loan; set {WAKE_UP.path}"
+    if node.away_for is not None and lock_after is not None:
+        lent_after = lock_after + needed_absence(node.away_for.seconds)
+        if lent_after >= suspend_after:
+            duration = _duration_text(lent_after)
+            yield f"{it_suspends}, but it is lent only after {duration}; shorten {AWAY_FOR.path}"
 
 
-def _time(seconds: int) -> str:
+def _duration_text(seconds: int) -> str:
     """Format a duration for a message: in minutes if they are whole, else in seconds."""
     return counted(seconds, "second") if seconds % 60 else counted(seconds // 60, "minute")

@@ -63,23 +63,23 @@ def lid_of(
     if is_docked:
         action = logind["HandleLidSwitchDocked"] or "ignore"
     else:
-        on_mains = logind["HandleLidSwitchExternalPower"] if logind["OnExternalPower"] else None
-        action = on_mains or logind["HandleLidSwitch"]
+        action_on_mains = logind["HandleLidSwitchExternalPower"] if logind["OnExternalPower"] else None
+        action = action_on_mains or logind["HandleLidSwitch"]
     if action in {"ignore", "lock"}:
         return Lid.DOCKED if is_docked else Lid.OPEN
     if not takers:
         return Lid.CLOSED
-    is_handled = _has_name(takers, _LID_PROGRAMS) or _has_name(desktops, _LID_DESKTOPS)
-    return Lid.CLOSED_FOR_DESKTOP if is_handled else Lid.OPEN
+    desktop_handles_lid = _has_name(takers, _LID_PROGRAMS) or _has_name(desktops, _LID_DESKTOPS)
+    return Lid.CLOSED_FOR_DESKTOP if desktop_handles_lid else Lid.OPEN
 
 
-def lid_after(before: Lid | None, found: Lid, *, on_battery: bool) -> Lid:
-    """Return the state of the lid to act on: `found`, unless the lid was closed in a dock `before`.
+def lid_after(before: Lid | None, present: Lid, *, on_battery: bool) -> Lid:
+    """Return the state of the lid to act on: `present`, unless the lid was closed in a dock `before`.
 
     On mains power, such a lid counts as docked until it is opened. A monitor that goes dark may look like a
     dock that is gone.
     """
-    return Lid.DOCKED if before is Lid.DOCKED and found.wants_sleep and not on_battery else found
+    return Lid.DOCKED if before is Lid.DOCKED and present.wants_sleep and not on_battery else present
 
 
 def is_plasma(session: Session, takers: Collection[str]) -> bool:
@@ -103,11 +103,15 @@ def is_on_battery(supplies: Iterable[Mapping[str, str]]) -> bool:
     kernel's sysfs-class-power. The battery of a mouse has the scope Device.
     A laptop on mains may discharge, to spare its battery.
     """
-    own = [it for it in supplies if it.get("scope") != "Device"]
-    batteries = [it for it in own if it.get("type") in {"Battery", "UPS"}]
-    if not any(it.get("status") == "Discharging" for it in batteries):
+    of_host = [supply for supply in supplies if supply.get("scope") != "Device"]
+    batteries = [supply for supply in of_host if supply.get("type") in {"Battery", "UPS"}]
+    if not any(battery.get("status") == "Discharging" for battery in batteries):
         return False
-    # A USB port may stay online without a charger. So ports count only on a host that has nothing else.
-    chargers = [it for it in own if it.get("type") == "Mains"] or [it for it in own if it not in batteries]
-    levels = [int(it["capacity"]) for it in batteries if it.get("capacity", "").isdecimal()]
-    return all(it.get("online", "0") == "0" for it in chargers) or max(levels, default=100) <= _NEARLY_EMPTY
+    chargers = [supply for supply in of_host if supply.get("type") == "Mains"]
+    if not chargers:
+        # A USB port may stay online without a charger. So ports count only on a host that has nothing else.
+        chargers = [supply for supply in of_host if supply not in batteries]
+    capacities = [battery.get("capacity", "") for battery in batteries]
+    highest_percent = max((int(text) for text in capacities if text.isdecimal()), default=100)
+    is_unplugged = all(charger.get("online", "0") == "0" for charger in chargers)
+    return is_unplugged or highest_percent <= _NEARLY_EMPTY

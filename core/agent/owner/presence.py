@@ -51,8 +51,8 @@ class Presence:
         The count of the owner's absence starts again if this check or the last one has found a sign, such as
         an unlocked desktop. It also does after a gap between the checks: a person may have woken the host.
         """
-        begins = self.signs or signs or now - self.checked > _GAP
-        return Presence(frozenset(signs), now if begins else self.since, now)
+        count_restarts = bool(self.signs or signs) or now - self.checked > _GAP
+        return Presence(signs=frozenset(signs), since=now if count_restarts else self.since, checked=now)
 
     def interrupted(self) -> "Presence":
         """Return a copy in which the count of the owner's absence starts again at the next check."""
@@ -87,7 +87,6 @@ def needed_absence(away_for: int) -> int:
 
 def answer(*, away: bool, lock_unreported: bool = False) -> Heartbeat:
     """Return the part of a heartbeat that says that the owner is away, or that no screen lock is reported."""
-    return of_feature(
-        AWAY_FOR,
-        answer=OwnerReport.AWAY if away else OwnerReport.LOCK_UNREPORTED if lock_unreported else None,
-    )
+    if away:
+        return of_feature(AWAY_FOR, answer=OwnerReport.AWAY)
+    return of_feature(AWAY_FOR, answer=OwnerReport.LOCK_UNREPORTED if lock_unreported else None)

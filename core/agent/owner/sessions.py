@@ -114,7 +114,7 @@ class Session:
         A switch to an empty terminal does not displace it.
         When a displaced desktop gets its screen back, that counts as an unlock.
         """
-        if self.displaced or not (self.is_desktop and _is_behind(self, sessions)):
+        if self.displaced or not (self.is_desktop and _has_lost_seat(self, sessions)):
             return self
         return attrs.evolve(self, displaced=True)
 
@@ -123,10 +123,10 @@ class Session:
         return attrs.evolve(self, **{_FIELDS[key]: it for key, it in properties.items() if key in _FIELDS})
 
 
-def _is_behind(session: Session, sessions: Iterable[Session]) -> bool:
+def _has_lost_seat(session: Session, sessions: Iterable[Session]) -> bool:
     """Whether a local session is inactive, and another session is active on its seat."""
-    others = (it for it in sessions if it.seat == session.seat)
-    return session.is_local and not session.active and any(it.active for it in others)
+    on_same_seat = (other for other in sessions if other.seat == session.seat)
+    return session.is_local and not session.active and any(other.active for other in on_same_seat)
 
 
 def sign_at(session: Session, sessions: Iterable[Session]) -> Sign | None:
@@ -138,7 +138,7 @@ def sign_at(session: Session, sessions: Iterable[Session]) -> Sign | None:
     if not session.is_unlocked:
         return None
     if session.is_local and not session.active:
-        return None if _is_behind(session, sessions) else Sign.UNKNOWN
+        return None if _has_lost_seat(session, sessions) else Sign.UNKNOWN
     if session.is_console:
         return Sign.CONSOLE
     return Sign.UNLOCKED if session.has_locked else Sign.LOCK_UNREPORTED
@@ -146,8 +146,8 @@ def sign_at(session: Session, sessions: Iterable[Session]) -> Sign | None:
 
 def sign_of(sessions: Collection[Session]) -> Sign | None:
     """Return why a person may be using the host; None if no session is in use."""
-    signs = {sign_at(it, sessions) for it in sessions}
-    return next((it for it in Sign if it in signs), None)
+    signs = {sign_at(session, sessions) for session in sessions}
+    return next((sign for sign in Sign if sign in signs), None)
 
 
 def request_reason(before: Session | None, after: Session, *, announced: bool) -> str:
@@ -161,10 +161,15 @@ def request_reason(before: Session | None, after: Session, *, announced: bool) -
     """
     if not after.is_desktop:
         return ""
-    if before is None or before.started != after.started or (after.is_graphical and not before.is_graphical):
+    if before is None or before.started != after.started:
         return LOGIN
+    if after.is_graphical and not before.is_graphical:
+        return LOGIN
+    if not after.is_unlocked:
+        return ""
+    has_reported_unlock = announced and before.locked
     has_seat_again = before.displaced and after.active
-    return UNLOCK if after.is_unlocked and ((announced and before.locked) or has_seat_again) else ""
+    return UNLOCK if has_reported_unlock or has_seat_again else ""
 
 
 def has_lost_lock(before: Session | None, after: Session) -> bool:
@@ -186,5 +191,9 @@ def is_at_desk(uid: int, sessions: Iterable[Session]) -> bool:
     A session whose user has logged out does not count, although logind may still call it active.
     The user at the screen may run `5spot-agent request` without sudo.
     """
-    own = [it for it in sessions if it.uid == uid and it.is_of_person and not it.has_ended]
-    return any(it.is_local and it.active for it in own)
+    logins = [
+        session
+        for session in sessions
+        if session.uid == uid and session.is_of_person and not session.has_ended
+    ]
+    return any(session.is_local and session.active for session in logins)

@@ -74,7 +74,11 @@ def owed_since(
     sleep (`needed`), and the agent's lock or timer has `kept_awake` the host until now. `since` is the
     previous result.
     """
-    return None if needed is None else since or (now if kept_awake else None)
+    if needed is None:
+        return None
+    if since is not None:
+        return since
+    return now if kept_awake else None
 
 
 def is_due(since: datetime | None, lid: Lid, now: datetime) -> bool:
@@ -94,5 +98,6 @@ def has_to_suspend(lid: Lid, sessions: Collection[Session]) -> bool:
     """
     if lid.wants_sleep:
         return lid is Lid.CLOSED_FOR_DESKTOP
-    screens = [it for it in sessions if it.is_local and not it.has_ended]
-    return any(it.is_graphical or it.is_desktop for it in screens) and sign_of(sessions) is None
+    local_sessions = [session for session in sessions if session.is_local and not session.has_ended]
+    has_desktop_or_greeter = any(session.is_graphical or session.is_desktop for session in local_sessions)
+    return has_desktop_or_greeter and sign_of(sessions) is None

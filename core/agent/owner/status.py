@@ -1,5 +1,6 @@
 """What `5spot-agent status` tells the owner of a host."""
 
+import math
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from datetime import datetime, timedelta, tzinfo
 from typing import Final
@@ -135,8 +136,10 @@ class Loan:
     @property
     def overdue_since(self) -> datetime | None:
         """When the request on the Node was made, if the machine should be back by now."""
-        since = self.node.requested_at if self.node is not None and self.node.requested else None
-        return since if since is not None and self.at - since > _ANSWER else None
+        node = self.node
+        if node is None or not node.requested or node.requested_at is None:
+            return None
+        return node.requested_at if self.at - node.requested_at > _ANSWER else None
 
     @property
     def is_requested(self) -> bool:
@@ -155,7 +158,8 @@ class Loan:
     @property
     def awaits_delivery(self) -> bool:
         """Whether a cause to request the host has not reached the Node yet, and pods may run."""
-        return self.undelivered and bool(self.problem or not (self.is_closed and self.is_idle))
+        has_nothing_to_end = self.is_closed and self.is_idle and not self.problem
+        return self.undelivered and not has_nothing_to_end
 
     @property
     def is_unanswered_too_long(self) -> bool:
@@ -187,35 +191,43 @@ def status_lines(
     `source` says where the program list comes from. `details` has the present values of the triggers.
     """
     yield lent_line(loan)
-    yield from _causes(loan, config, hangs=hangs, failures=failures, source=source)
+    yield from _program_and_trigger_lines(loan, config, hangs=hangs, failures=failures, source=source)
     if loan.match is not None and loan.match.executable:
         yield (
             f"The program that matched: {loan.match.executable}, "
             f"on {loan.match.at.astimezone(zone):%Y-%m-%d at %H:%M:%S}."
         )
-    yield from request_state(loan, zone)
+    yield from request_lines(loan, zone)
     # After the lines of earlier releases, which a script may read by their position.
     yield from keep_lines(loan, zone)
-    causes = other_causes(loan)
-    if (node := loan.node) is not None and not loan.problem:
-        if not node.closed:
-            yield from _why_lent(loan, node, zone)
-        elif not (loan.is_kept or loan.hold or loan.waiting_until or node.is_asked(loan.at)):
-            away = f", once you have been away for {node.away_for.text}" if node.away_for is not None else ""
-            yield f"The cluster does not ask for it now. It may be lent when its schedule allows that{away}."
-            causes = []
-        elif causes and not loan.is_kept:
-            yield causes.pop(0)
+    main_reason, further_reasons = _why_lent_or_not(loan, zone)
+    yield from main_reason
     if source and config.armed:
         yield f"The agent has its list from {source}."
-    yield from causes
+    yield from further_reasons
     yield from _sleep_lines(loan, zone)
     yield from details
     if why_blind:
         yield f"The agent may miss your programs now: {one_line(why_blind)}."
     yield from limits_of_request(loan)
     if loan.alarm is not None and not loan.expects_loan:
-        yield f"If it sleeps, it wakes itself on {_shown(loan.alarm, zone)} to ask when it is wanted."
+        yield f"If it sleeps, it wakes itself on {_format_time(loan.alarm, zone)} to ask when it is wanted."
+
+
+def _why_lent_or_not(loan: Loan, zone: tzinfo | None) -> tuple[list[str], list[str]]:
+    """Return the lines with the main reason why the host is lent or not, and those with further reasons."""
+    reasons = hold_and_presence_lines(loan)
+    node = loan.node
+    if node is None or loan.problem:
+        return [], reasons
+    if not node.closed:
+        return list(_why_lent_lines(loan, node, zone)), reasons
+    if loan.is_kept:
+        return [], reasons  # `keep_lines` has the main reason
+    if loan.hold or loan.waiting_until or node.is_asked(loan.at):
+        return reasons[:1], reasons[1:]
+    away = f", once you have been away for {node.away_for.text}" if node.away_for is not None else ""
+    return [f"The cluster does not ask for it now. It may be lent when its schedule allows that{away}."], []
 
 
 def limits_of_request(loan: Loan) -> list[str]:
@@ -232,7 +244,7 @@ def _sleep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     if loan.is_closed and loan.sleep.value:
         yield loan.sleep.value
     if loan.alarm is not None and loan.expects_loan:
-        yield f"If it sleeps, it wakes itself on {_shown(loan.alarm, zone)} for the next loan."
+        yield f"If it sleeps, it wakes itself on {_format_time(loan.alarm, zone)} for the next loan."
     elif loan.alarm_problem and loan.node is not None and loan.node.wants_timer:
         yield f"If it sleeps, it misses the next loan: {one_line(loan.alarm_problem)}."
 
@@ -263,27 +275,33 @@ def lent_line(loan: Loan) -> str:
 def keep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     """Yield the line about the owner's `request --until`; nothing if there is none."""
     until = loan.waiting_until
-    if until is not None and not (loan.was_delivered and loan.node is None):
-        wish = f"to keep it until {_shown(until, zone)}" if until > loan.at else "to keep it no longer"
+    awaits_new_node = loan.was_delivered and loan.node is None
+    if until is not None and not awaits_new_node:
+        wish = f"to keep it until {_format_time(until, zone)}" if until > loan.at else "to keep it no longer"
         yield f"Your request {wish} has not reached the cluster. {_REFUSED if loan.refused else _TRYING}"
-    elif until := until or (loan.node.kept_until if loan.node is not None and loan.is_kept else None):
-        yield f"You keep it until {_shown(until, zone)}. To take that back: 5spot-agent request --cancel"
+        return
+    if until is None and loan.node is not None and loan.is_kept:
+        until = loan.node.kept_until
+    if until is not None:
+        shown = _format_time(until, zone)
+        yield f"You keep it until {shown}. To take that back: 5spot-agent request --cancel"
 
 
-def request_state(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
+def request_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     """Yield the lines about the progress of a request to give the machine back."""
     if loan.node is not None and loan.is_requested:
-        asked = f"The request to give it back ({one_line(loan.node.reason, 100) or 'no reason'})"
-        since = f" It was made on {_shown(at, zone)}." if (at := loan.overdue_since) else ""
+        the_request = f"The request to give it back ({one_line(loan.node.reason, 100) or 'no reason'})"
+        made_at = loan.overdue_since
+        since = f" It was made on {_format_time(made_at, zone)}." if made_at else ""
         if loan.is_unmanaged:
-            yield f"{asked} is unanswered.{since}"
+            yield f"{the_request} is unanswered.{since}"
         elif loan.is_under_way:
             yield (
-                f"{asked} is under way: the cluster starts no more work here, "
+                f"{the_request} is under way: the cluster starts no more work here, "
                 f"but the machine has not left yet.{since}"
             )
         else:
-            yield f"{asked} is unanswered. An answer should take only seconds.{since}"
+            yield f"{the_request} is unanswered. An answer should take only seconds.{since}"
         yield LAST_RESORT
     elif loan.awaits_delivery:
         yield f"The request to give it back is unanswered: it has not reached the cluster. {_TRYING}"
@@ -295,30 +313,37 @@ def request_state(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
         yield "No request is waiting."
 
 
-def other_causes(loan: Loan) -> list[str]:
+def hold_and_presence_lines(loan: Loan) -> list[str]:
     """Return the lines on why the host is not lent, apart from a keep: a hold, and the owner's presence.
 
     The presence counts only with `awayFor`. Its line says what shows that the owner is there, or how much of
     the absence is missing.
     """
-    if (node := loan.node) is None or loan.problem or not (node.closed or (node.requested and node.is_plain)):
+    node = loan.node
+    if node is None or loan.problem or loan.is_unmanaged:
         return []
-    if loan.is_unmanaged:
+    is_about_to_close = node.requested and node.is_plain
+    if not (node.closed or is_about_to_close):
         return []
-    held = [_hold_line(loan)] if loan.hold else []
+    hold_lines = [_hold_line(loan)] if loan.hold else []
     # Before its answer, the cluster does not wait for an absence.
     if node.away_for is None or not node.closed:
-        return held
-    wait = f"The cluster waits until you have been away for {node.away_for.text}"
-    sign = next((it for it in Sign if it in loan.signs), None)
+        return hold_lines
+    cluster_waits = f"The cluster waits until you have been away for {node.away_for.text}"
+    first_sign = next((sign for sign in Sign if sign in loan.signs), None)
+    waiting_line = f"{cluster_waits}: {first_sign.value}." if first_sign else f"{cluster_waits}."
     # An absence ends the hold of a program or a trigger, and no other cause.
-    if loan.is_kept or loan.waiting_until or loan.hold is RequestCause.BY_HAND or not node.is_asked(loan.at):
-        return [*held, f"{wait}{f': {sign.value}' if sign else ''}."]
-    if sign is not None:
-        return [f"{wait}: {sign.value}.", *held]
-    if (left := needed_absence(node.away_for.seconds) - loan.away) > 0:
-        return [f"{wait}: that is in {counted(int(-(-left // 60)), 'minute')}.", *held]
-    return [f"You have been away for {node.away_for.text}, so the cluster may lend it at any moment.", *held]
+    outlasts_absence = loan.is_kept or loan.waiting_until is not None or loan.hold is RequestCause.BY_HAND
+    if outlasts_absence or not node.is_asked(loan.at):
+        return [*hold_lines, waiting_line]
+    if first_sign is not None:
+        return [waiting_line, *hold_lines]
+    seconds_left = needed_absence(node.away_for.seconds) - loan.away
+    if seconds_left > 0:
+        minutes_left = math.ceil(seconds_left / 60)
+        return [f"{cluster_waits}: that is in {counted(minutes_left, 'minute')}.", *hold_lines]
+    away_line = f"You have been away for {node.away_for.text}, so the cluster may lend it at any moment."
+    return [away_line, *hold_lines]
 
 
 def _hold_line(loan: Loan) -> str:
@@ -328,10 +353,12 @@ def _hold_line(loan: Loan) -> str:
     return _HELD_WITH_PODS if loan.has_pods else _HELD
 
 
-def _why_lent(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterator[str]:
+def _why_lent_lines(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterator[str]:
     """Yield the lines on who has begun the loan and when, and on the sleep lock."""
-    age = node.lent_for if node.lent_since else node.age
-    since = f" on {_shown(loan.at - timedelta(seconds=age), zone)}" if age and age > 0 else ""
+    seconds_lent = node.lent_for if node.lent_since else node.age
+    since = ""
+    if seconds_lent is not None and seconds_lent > 0:
+        since = f" on {_format_time(loan.at - timedelta(seconds=seconds_lent), zone)}"
     # A plain Node is also open after a new registration, or after the loss of its taint.
     if node.lent_since or (node.managed and not node.claimed):
         yield f"Its schedule, or your IT department, has begun this loan{since}."
@@ -341,7 +368,7 @@ def _why_lent(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterator[str]
         yield loan.sleep.value
 
 
-def _causes(
+def _program_and_trigger_lines(
     loan: Loan, config: AgentConfig, *, hangs: bool, failures: Mapping[Trigger, str], source: str
 ) -> Iterator[str]:
     """Yield the lines of `status` on which programs and triggers give the machine back, or why none does.
@@ -368,7 +395,7 @@ def _causes(
             yield trigger.for_owner.format(gives="should give" if in_doubt else "gives")
 
 
-def _shown(at: datetime, zone: tzinfo | None) -> str:
+def _format_time(at: datetime, zone: tzinfo | None) -> str:
     """Format a time for the owner, to the minute.
 
     Two seconds are added first, because an instant that comes from another clock may be a second early.

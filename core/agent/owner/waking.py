@@ -52,7 +52,7 @@ def next_alarm(node: NodeState | None, now: datetime, added: datetime | None = N
 
     `added` is an extra alarm that was chosen when the host began to suspend.
     """
-    return min((it for it in _timer_alarms(node, added) if it > now), default=None)
+    return min((alarm for alarm in _timer_alarms(node, added) if alarm > now), default=None)
 
 
 def alarm_at_suspend(
@@ -71,10 +71,14 @@ def alarm_at_suspend(
     latest = later(now, _LONGEST_SLEEP)
     window_end = node.recheck_at or latest
     alarms = loan_alarms(node)
-    is_wanted = bool(alarms) and alarms[-1] <= now and soon < window_end and not node.is_kept(now)
-    if is_wanted and not on_battery and (before.window_end is None or before.window_end <= now):
+    has_window_begun = bool(alarms) and alarms[-1] <= now
+    is_wanted = has_window_begun and soon < window_end and not node.is_kept(now)
+    had_second_chance = before.window_end is not None and now < before.window_end
+    if is_wanted and not on_battery and not had_second_chance:
         return SuspendAlarm(soon, window_end)
-    return SuspendAlarm(latest if next_alarm(node, now) is None else None, before.window_end)
+    if next_alarm(node, now) is None:
+        return SuspendAlarm(latest, before.window_end)
+    return SuspendAlarm(None, before.window_end)
 
 
 def awaits_loan(node: NodeState | None, now: datetime) -> bool:
@@ -82,9 +86,12 @@ def awaits_loan(node: NodeState | None, now: datetime) -> bool:
 
     `wanted-until` may be days ahead. So it counts only while the controller renews `wake-at`.
     """
-    if node is None or not (alarms := loan_alarms(node)):
+    alarms = loan_alarms(node)
+    if node is None or not alarms:
         return False
-    return alarms[0] <= now < later(alarms[-1], LEASE if node.is_asked(now) else _LOAN_TIMEOUT)
+    first_alarm, wake_at = alarms
+    timeout = LEASE if node.is_asked(now) else _LOAN_TIMEOUT
+    return first_alarm <= now < later(wake_at, timeout)
 
 
 def awaits_next_start(node: NodeState | None, now: datetime) -> bool:
@@ -102,7 +109,7 @@ def was_woken(node: NodeState | None, checked: datetime, now: datetime, added: d
     If so, 5-Spot is the reason why the host is awake, and may have to suspend it again. `added` is the extra
     alarm that was set at the suspend.
     """
-    return any(checked < it <= now < later(it, _RESUME) for it in _timer_alarms(node, added))
+    return any(checked < alarm <= now < later(alarm, _RESUME) for alarm in _timer_alarms(node, added))
 
 
 def _timer_alarms(node: NodeState | None, added: datetime | None) -> list[datetime]:
@@ -112,11 +119,11 @@ def _timer_alarms(node: NodeState | None, added: datetime | None) -> list[dateti
     """
     if node is None:
         return []
-    alarms = [it for it in (*loan_alarms(node), node.recheck_at, added) if it is not None]
-    instants = (it for it in (node.wake_at, node.recheck_at) if it is not None)
-    if node.kept_until is not None and any(map(node.is_kept, instants)):
+    alarms = [alarm for alarm in (*loan_alarms(node), node.recheck_at, added) if alarm is not None]
+    node_times = [time for time in (node.wake_at, node.recheck_at) if time is not None]
+    if node.kept_until is not None and any(node.is_kept(time) for time in node_times):
         alarms.append(node.kept_until)
-    return [it for it in alarms if not node.is_kept(it)]
+    return [alarm for alarm in alarms if not node.is_kept(alarm)]
 
 
 def _is_abandoned(node: NodeState, now: datetime) -> bool:

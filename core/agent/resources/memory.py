@@ -92,8 +92,10 @@ class Room:
         does not tell whose pages it has. So those of the pods count as in the pool, and not on a disk.
         """
         usage = self.usage
-        of_pods = usage.pool * min(pods.swapped, usage.in_pool) // max(usage.in_pool, 1)
-        return max(usage.swapped - pods.swapped - (usage.pool - of_pods), 0)
+        pool_of_pods = usage.pool * min(pods.swapped, usage.in_pool) // max(usage.in_pool, 1)
+        pool_of_others = usage.pool - pool_of_pods
+        swapped_of_others = usage.swapped - pods.swapped
+        return max(swapped_of_others - pool_of_others, 0)
 
 
 @attrs.frozen
@@ -127,8 +129,11 @@ def pods_limit(room: Room, pods: MemoryUsage, current: int | None, peak: int = 0
     """
     lowest = max(pods.held + pods.active, peak) + max(room.floor, _FOR_KUBELET)
     wanted = max(pods.held + room.spare(pods) + room.margin, lowest)
-    is_near = current is not None and current >= lowest - _GRID and abs(current - wanted) <= room.reserve // 8
-    return current if current is not None and is_near and _is_marked(current) else limit_below(wanted)
+    if current is not None and _is_marked(current):
+        is_high_enough = current >= lowest - _GRID
+        if is_high_enough and abs(current - wanted) <= room.reserve // 8:
+            return current
+    return limit_below(wanted)
 
 
 def pause(room: Room, pods: MemoryUsage) -> float:
@@ -139,7 +144,8 @@ def pause(room: Room, pods: MemoryUsage) -> float:
     spare = max(room.spare(pods), 0)
     if pods.held + spare <= room.floor:
         return float("inf")
-    return max(min(room.available, spare + room.reserve) / _FASTEST_GROWTH, SHORTEST_PAUSE)
+    bytes_left = min(room.available, spare + room.reserve)
+    return max(bytes_left / _FASTEST_GROWTH, SHORTEST_PAUSE)
 
 
 def bans_swap(room: Room, pods: MemoryUsage) -> bool:
@@ -154,7 +160,8 @@ def bans_swap(room: Room, pods: MemoryUsage) -> bool:
 
 def has_moved(before: Room, now: Room) -> bool:
     """Whether so much memory was taken or freed that the limits must be computed again."""
-    return abs(now.spare(MemoryUsage(0)) - before.spare(MemoryUsage(0))) > before.reserve // 16
+    no_pods = MemoryUsage(held=0)
+    return abs(now.spare(no_pods) - before.spare(no_pods)) > before.reserve // 16
 
 
 def limit_changes(current: Values, originals: Values, wanted: Values) -> Changes:
@@ -162,7 +169,7 @@ def limit_changes(current: Values, originals: Values, wanted: Values) -> Changes
 
     `originals` has the limits from before this program's writes. None is no limit.
     """
-    return _lowered(current, originals, wanted, _is_marked)
+    return _lower_or_restore(current, originals, wanted, _is_marked)
 
 
 def swap_changes(current: Values, originals: Values, wanted: Values) -> Changes:
@@ -170,7 +177,7 @@ def swap_changes(current: Values, originals: Values, wanted: Values) -> Changes:
 
     `originals` has the swap settings from before this program set them to 0.
     """
-    return _lowered(current, originals, wanted, lambda value: value == 0)
+    return _lower_or_restore(current, originals, wanted, lambda value: value == 0)
 
 
 def ban_samples(bans: Iterable[Setting]) -> list[Setting]:
@@ -180,28 +187,34 @@ def ban_samples(bans: Iterable[Setting]) -> list[Setting]:
     has a service manager, with reloads of its own.
     A ban is a swap setting of 0, which keeps a control group of the owner out of swap.
     """
-    return list({ban.group.rpartition("/")[0]: ban for ban in bans}.values())
+    ban_by_parent = {}
+    for ban in bans:
+        parent, _, _name = ban.group.rpartition("/")
+        ban_by_parent[parent] = ban
+    return list(ban_by_parent.values())
 
 
-def _lowered(current: Values, originals: Values, wanted: Values, is_ours: Callable[[int], bool]) -> Changes:
+def _lower_or_restore(
+    current: Values, originals: Values, wanted: Values, is_ours: Callable[[int], bool]
+) -> Changes:
     """Return the changes that lower settings to their `wanted` values, and restore the other settings.
 
     A value that fails `is_ours` was written by another program, and becomes the new original. No value is set
     above its original.
     """
     writes: dict[Setting, int | None] = {}
-    kept: dict[Setting, int | None] = {}
+    new_originals: dict[Setting, int | None] = {}
     for setting, value in current.items():
-        stays = setting in originals and value is not None and is_ours(value)
-        original = originals[setting] if stays else value
-        limit = wanted.get(setting)
-        if limit is not None and (original is None or limit < original):
-            kept[setting] = original
+        has_our_value = setting in originals and value is not None and is_ours(value)
+        original = originals[setting] if has_our_value else value
+        new_value = wanted.get(setting)
+        if new_value is not None and (original is None or new_value < original):
+            new_originals[setting] = original
         else:
-            limit = original
-        if limit != value:
-            writes[setting] = limit
-    return Changes(writes, kept)
+            new_value = original
+        if new_value != value:
+            writes[setting] = new_value
+    return Changes(writes, new_originals)
 
 
 def limit_below(size: int) -> int:
@@ -236,15 +249,15 @@ def host_room(meminfo: str, arcstats: str = "", zram: Iterable[str] = ()) -> Roo
     pool = size("Zswap")
     in_pool = size("Zswapped")
     for mm_stat in zram:
-        # The columns orig_data_size and mem_used_total. The latter includes the allocator's overhead.
-        in_pool = in_pool + number(mm_stat, "")
-        pool = pool + number(mm_stat, "", 2)
+        in_pool += number(mm_stat, label="", column=0)  # orig_data_size
+        pool += number(mm_stat, label="", column=2)  # mem_used_total, with the allocator's overhead
     # MemAvailable leaves out the GPU's free pages, and the cache of ZFS, which shrinks to `c_min`.
     used = max(total - size("MemAvailable"), 0)
-    arc = max(number(arcstats, "size ", 1) - number(arcstats, "c_min ", 1), 0)
-    cache = min(arc + size("GPUReclaim"), used)
+    zfs_cache = max(number(arcstats, "size ", column=1) - number(arcstats, "c_min ", column=1), 0)
+    slow_cache = min(zfs_cache + size("GPUReclaim"), used)
     swapped = max(swap - size("SwapFree") - size("SwapCached"), 0)
-    return Room(total, MemoryUsage(used - cache, swapped, pool=pool, in_pool=in_pool), swap > 0, cache)
+    usage = MemoryUsage(held=used - slow_cache, swapped=swapped, pool=pool, in_pool=in_pool)
+    return Room(size=total, usage=usage, has_swap=swap > 0, slow_cache=slow_cache)
 
 
 def zram_swaps(swaps: str) -> list[str]:
@@ -260,19 +273,28 @@ def group_usage(used: int, stat: str, in_swap: int = 0) -> MemoryUsage:
 
     `used` is its charged bytes, `stat` the text of its memory.stat, and `in_swap` v2's memory.swap.current.
     """
-    prefix = "total_" if "\ntotal_" in stat else ""
-    names = ("active_file", "inactive_file", "swap", "swapcached", "shmem")
-    active, inactive, swap, cached, shared = (number(stat, f"{prefix}{name} ") for name in names)
-    active += number(stat, "slab_reclaimable ")
-    held = max(used - active - inactive, 0)
-    swapped = swap or max(in_swap - cached, 0)
-    # cgroup v2 charges a group for its share of zswap. No group is charged for zram.
-    return MemoryUsage(held, swapped, active, shared, number(stat, "zswap "), number(stat, "zswapped "))
+    prefix = "total_" if "\ntotal_" in stat else ""  # cgroup v1, including the groups below
+
+    def size(name: str) -> int:
+        return number(stat, f"{prefix}{name} ")
+
+    active = size("active_file") + number(stat, "slab_reclaimable ")
+    return MemoryUsage(
+        held=max(used - active - size("inactive_file"), 0),
+        swapped=size("swap") or max(in_swap - size("swapcached"), 0),
+        active=active,
+        shared=size("shmem"),
+        # cgroup v2 charges a group for its share of zswap. No group is charged for zram.
+        pool=number(stat, "zswap "),
+        in_pool=number(stat, "zswapped "),
+    )
 
 
 def number(text: str, label: str, column: int = 0) -> int:
     """Return a number in the line of a kernel's file that begins with a label; 0 if there is none."""
-    words = f"\n{text}".partition(f"\n{label}")[2].partition("\n")[0].split()
+    _, _, after_label = f"\n{text}".partition(f"\n{label}")
+    rest_of_line, _, _ = after_label.partition("\n")
+    words = rest_of_line.split()
     return int(words[column]) if len(words) > column and words[column].isdecimal() else 0
 
 

@@ -63,8 +63,8 @@ def own_pods_in(text: str) -> OwnPods:
     Return an empty `OwnPods` if the text is empty or invalid. Each pod then counts as a borrower's.
     """
     try:
-        found = json.loads(text)
-        return OwnPods(frozenset(found["uids"]), found["closed"] is True)
+        document = json.loads(text)
+        return OwnPods(frozenset(document["uids"]), document["closed"] is True)
     except (ValueError, TypeError, KeyError):
         return OwnPods()
 
@@ -75,12 +75,14 @@ def own_uids(pod_list: Mapping[str, Any]) -> frozenset[str]:
     When memory is short, `owner-first` ends these only after the borrowers' pods.
     """
     uids = set()
-    pods = {pod["metadata"]["uid"]: pod["metadata"] for pod in pod_list["items"] or ()}
-    for meta in pods.values():
+    metadata_by_uid = {pod["metadata"]["uid"]: pod["metadata"] for pod in pod_list["items"] or ()}
+    for meta in metadata_by_uid.values():
         owners = meta.get("ownerReferences") or ()
         # The annotation has the uid by which the kubelet knows the static pod. A forged one names another.
-        if (static := (meta.get("annotations") or {}).get(MIRROR_POD)) and static not in pods:
-            uids.add(static)
+        annotations = meta.get("annotations") or {}
+        static_uid = annotations.get(MIRROR_POD)
+        if static_uid and static_uid not in metadata_by_uid:
+            uids.add(static_uid)
         elif any(owner.get("controller") and owner.get("kind") == "DaemonSet" for owner in owners):
             uids.add(meta["uid"])
     return frozenset(uids)

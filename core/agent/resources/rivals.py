@@ -23,14 +23,14 @@ def earlyoom_warnings(arguments: Sequence[str], meminfo: str) -> Iterator[str]:
     the owner instead.
     """
     room = host_room(meminfo)
-    swap = number(meminfo, "SwapTotal:") * 1024
-    options = _thresholds(arguments)
-    acts_at = _minimum(room.size, options.get("m"), options.get("M"))
-    swapped = max(swap - _minimum(swap, options.get("s"), options.get("S")), 0)
+    swap_size = number(meminfo, "SwapTotal:") * 1024
+    options = _threshold_options(arguments)
+    acts_at_available = _threshold_bytes(room.size, options.get("m"), options.get("M"))
+    swapped_by_then = max(swap_size - _threshold_bytes(swap_size, options.get("s"), options.get("S")), 0)
     # By then, pods have given way for the owner's swap too. Half of that may still be in memory, compressed.
-    if room.size and "--dryrun" not in arguments and acts_at > room.reserve + swapped // 2:
+    if room.size and "--dryrun" not in arguments and acts_at_available > room.reserve + swapped_by_then // 2:
         yield (
-            f"earlyoom can end a program of the owner at {acts_at // MIB} MiB of available memory, "
+            f"earlyoom can end a program of the owner at {acts_at_available // MIB} MiB of available memory, "
             f"before `ownerFirst` ends a pod at its reserve of {room.reserve // MIB} MiB; "
             f"add `-M {room.reserve // 2 // MIB * 1024}` at the end of EARLYOOM_ARGS in "
             f"/etc/default/earlyoom, and restart earlyoom; {_PAGE}"
@@ -47,20 +47,27 @@ def scheduler_warnings(state: str, name: str) -> Iterator[str]:
         )
 
 
-def _thresholds(arguments: Sequence[str]) -> Mapping[str, float]:
+def _threshold_options(arguments: Sequence[str]) -> Mapping[str, float]:
     """Return the values of earlyoom's options -m, -M, -s and -S, by letter. The last use of each counts.
 
     Of a pair `TERM,KILL`, earlyoom acts at the higher value.
     """
-    found = {}
-    for word, following in zip(arguments, [*arguments[1:], ""], strict=False):
-        if (option := _OPTION.fullmatch(word)) and (values := _NUMBER.findall(option[2] or following)):
-            found[option[1]] = max(map(float, values))
-    return found
+    thresholds = {}
+    for word, next_word in zip(arguments, [*arguments[1:], ""], strict=False):
+        option = _OPTION.fullmatch(word)
+        if option is None:
+            continue
+        letter, attached_value = option.groups()
+        values = _NUMBER.findall(attached_value or next_word)
+        if values:
+            thresholds[letter] = max(map(float, values))
+    return thresholds
 
 
-def _minimum(total: int, percent: float | None, kib: float | None) -> int:
+def _threshold_bytes(total: int, percent: float | None, kib: float | None) -> int:
     """Return an earlyoom threshold in bytes, from its options in percent and in KiB. The lower one counts."""
     if percent is None:
         return total * _DEFAULT_PERCENT // 100 if kib is None else int(kib * 1024)
-    return int(min(total * percent / 100, total if kib is None else kib * 1024))
+    by_percent = total * percent / 100
+    by_size = total if kib is None else kib * 1024
+    return int(min(by_percent, by_size))

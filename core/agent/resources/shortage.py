@@ -47,9 +47,8 @@ def give_way(
 ) -> tuple[dict[str, int], Shortage]:
     """Choose the pods that have to free memory. Return their limits by uid, and the new shortage.
 
-    Near the owner's reserve, a borrower's pod is only named in the shortage (`leaving`), so that the
-    controller ends it. Inside the reserve, it also gets a limit at which the kernel ends it (`cuts`). The
-    shortage lasts for a while after the need, so that no new pod takes the memory at once.
+    Near the owner's reserve, a borrower's pod is only named in the shortage, so that the controller ends it.
+    Inside the reserve, it also gets a limit at which the kernel ends it.
 
     Args:
         room: the memory of the host, or of a limited group above the pods: whichever has the least to spare.
@@ -62,38 +61,56 @@ def give_way(
     spare = room.spare(pods)
     borrowed = {uid: size for uid, size in sizes.items() if uid not in own}
     named = {uid: until for uid, until in before.named.items() if now < until and uid not in own}
-    leaving = _cuts(borrowed, room.margin - spare, room.floor, first=named)
-    cuts = _cuts(borrowed, -spare, room.floor, first=named)
-    for uid in leaving | cuts:
-        named[uid] = max(named.get(uid, 0), now + (_LASTS if uid in cuts else _CALM))
-    # The owner's swap does not count against these: they live while the host has memory.
-    rest = room.reserve - (room.size - room.usage.held) - sum(borrowed[uid] for uid in cuts)
-    cuts |= _cuts({uid: size for uid, size in sizes.items() if uid in own}, rest, room.reserve, first=())
+    to_name = _choose_pods_to_shrink(borrowed, missing=room.margin - spare, keep=room.floor, first=named)
+    to_limit = _choose_pods_to_shrink(borrowed, missing=-spare, keep=room.floor, first=named)
+    for uid in to_name | to_limit:
+        seconds = _LASTS if uid in to_limit else _CALM
+        named[uid] = max(named.get(uid, 0), now + seconds)
 
+    # The owner's swap does not count against the Node's own pods: they live while the host has memory.
+    own_sizes = {uid: size for uid, size in sizes.items() if uid in own}
+    free = room.size - room.usage.held
+    freed_by_borrowers = sum(borrowed[uid] for uid in to_limit)
+    still_missing = room.reserve - free - freed_by_borrowers
+    to_limit |= _choose_pods_to_shrink(own_sizes, missing=still_missing, keep=room.reserve, first=())
+    limits = {uid: limit_below(size) for uid, size in to_limit.items()}
+
+    shortage = attrs.evolve(before, named=named)
     held = sum(borrowed.values())
-    left = held + spare - room.margin
-    needed = before.needed
-    until = before.until
-    if leaving or left < room.floor:
-        needed = max(needed, max(held, room.floor) + room.margin // 2)
-        until = now + _LASTS
-    elif now >= until:
-        needed = 0
-        until = 0.0
-    elif left >= needed:
-        until = min(until, now + _CALM)
-    return {uid: limit_below(size) for uid, size in cuts.items()}, Shortage(named, needed, until)
+    return limits, _extend_or_end(shortage, room, now, held=held, spare=spare, pods_must_end=bool(to_name))
 
 
-def _cuts(sizes: Mapping[str, int], missing: int, keep: int, first: Collection[str]) -> dict[str, int]:
+def _extend_or_end(
+    shortage: Shortage, room: Room, now: float, *, held: int, spare: int, pods_must_end: bool
+) -> Shortage:
+    """Return the shortage with its new end. It outlasts the need, so that no new pod takes the memory.
+
+    The borrowers' pods hold `held` bytes, and may grow by `spare`.
+    """
+    left_for_borrowers = held + spare - room.margin
+    if pods_must_end or left_for_borrowers < room.floor:
+        needed = max(held, room.floor) + room.margin // 2
+        return attrs.evolve(shortage, needed=max(shortage.needed, needed), until=now + _LASTS)
+    if now >= shortage.until:
+        return attrs.evolve(shortage, needed=0, until=0.0)
+    if left_for_borrowers >= shortage.needed:
+        return attrs.evolve(shortage, until=min(shortage.until, now + _CALM))
+    return shortage
+
+
+def _choose_pods_to_shrink(
+    sizes: Mapping[str, int], missing: int, keep: int, first: Collection[str]
+) -> dict[str, int]:
     """Choose the fewest pods whose end frees `missing` bytes. Return the bytes that each could keep, by uid.
 
     All pods together may keep `keep` bytes. The pods in `first` are chosen first: a pod that is ending has
     shrunk, and otherwise a second pod would be ended for the same memory.
     """
-    cuts = {}
+    new_sizes = {}
     missing = min(missing, sum(sizes.values()) - keep)
-    for uid in sorted(sizes, key=lambda uid: (uid not in first, -sizes[uid], uid)):
+    largest_first = sorted(sizes, key=lambda uid: (uid not in first, -sizes[uid], uid))
+    for uid in largest_first:
         if missing > 0 and sizes[uid] > 0:
-            cuts[uid], missing = max(sizes[uid] - missing, 0), missing - sizes[uid]
-    return cuts
+            new_sizes[uid] = max(sizes[uid] - missing, 0)
+            missing -= sizes[uid]
+    return new_sizes

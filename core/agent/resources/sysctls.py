@@ -1,7 +1,7 @@
 """The kernel's settings that a kubelet changes at its start, and never restores (ADR/0056)."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Final
 
 from fivespot.core.agent.matching.proc_stat import parse_stat
@@ -30,13 +30,28 @@ def configured(kernel_config: str, command_line: str, files: Iterable[str]) -> V
         command_line: the kernel's command line, from /proc/cmdline.
         files: the texts of sysctl.d(5), in the order in which they apply.
     """
-    words = ["sysctl.kernel.panic_on_oops=1" if w == "oops=panic" else w for w in command_line.split()]
-    sources = [(_BUILT_IN, kernel_config.splitlines()), (_AT_BOOT, words)]
+    boot_options = [
+        "sysctl.kernel.panic_on_oops=1" if word == "oops=panic" else word for word in command_line.split()
+    ]
     values = dict.fromkeys(OF_KUBELET, 0)
-    for names, lines in (*sources, *((_NAMES, text.splitlines()) for text in files)):
-        for found in filter(None, map(_ASSIGNMENT.fullmatch, lines)):
-            if setting := names.get(found[1].replace("/", ".")):
-                values[setting] = int(found[2])
+    values |= _assigned_values(kernel_config.splitlines(), _BUILT_IN)
+    values |= _assigned_values(boot_options, _AT_BOOT)
+    for text in files:
+        values |= _assigned_values(text.splitlines(), _NAMES)
+    return values
+
+
+def _assigned_values(lines: Iterable[str], settings_by_name: Mapping[str, Setting]) -> dict[Setting, int]:
+    """Return the values that lines such as `kernel.panic = 10` assign. The last one of a setting counts."""
+    values = {}
+    for line in lines:
+        assignment = _ASSIGNMENT.fullmatch(line)
+        if assignment is None:
+            continue
+        name, value = assignment.groups()
+        setting = settings_by_name.get(name.replace("/", "."))
+        if setting is not None:
+            values[setting] = int(value)
     return values
 
 
@@ -45,12 +60,14 @@ def sysctl_changes(current: Values, originals: Values, *, lent: bool) -> Changes
 
     A sysctl that no longer has the kubelet's value was set by another program, and is left alone.
     """
-    left = {
-        setting: value
-        for setting, value in originals.items()
-        if current.get(setting) == OF_KUBELET[setting] != value
-    }
-    return Changes({}, left) if lent else Changes(left, {})
+    to_restore = {}
+    for setting, original in originals.items():
+        kubelet_value = OF_KUBELET[setting]
+        if current.get(setting) == kubelet_value and original != kubelet_value:
+            to_restore[setting] = original
+    if lent:
+        return Changes(writes={}, originals=to_restore)
+    return Changes(writes=to_restore, originals={})
 
 
 def is_kubelet(stat: str) -> bool:

@@ -72,17 +72,21 @@ def changes(current: Values, originals: Values, parties: frozenset[Party]) -> Ch
     The control groups of `parties` (pods, owner) get our weights. The others get their `originals` back.
     """
     writes: dict[Setting, int | None] = {}
-    kept: dict[Setting, int | None] = {}
+    new_originals: dict[Setting, int | None] = {}
     for setting, value in current.items():
         wanted = WANTED[setting.party].get(setting.name)
         if wanted is None or _is_idle(setting, current):
             continue
-        if value == wanted and setting in originals:
-            (kept if setting.party in parties else writes)[setting] = originals[setting]
-        elif setting.party in parties and not _favours_owner(setting, value):
+        has_our_weight = value == wanted and setting in originals
+        needs_our_weight = setting.party in parties
+        if has_our_weight and needs_our_weight:
+            new_originals[setting] = originals[setting]
+        elif has_our_weight:
+            writes[setting] = originals[setting]
+        elif needs_our_weight and not _favours_owner(setting, value):
             writes[setting] = wanted
-            kept[setting] = value
-    return Changes(writes, kept)
+            new_originals[setting] = value
+    return Changes(writes, new_originals)
 
 
 def pods_yield(current: Values) -> bool:
@@ -110,7 +114,9 @@ def _favours_owner(setting: Setting, value: int | None) -> bool:
     That is a lower or equal weight for the pods, and a higher or equal one for the owner.
     """
     wanted = WANTED[setting.party][setting.name]
-    return value is not None and (value <= wanted if setting.party is Party.PODS else value >= wanted)
+    if value is None:
+        return False
+    return value <= wanted if setting.party is Party.PODS else value >= wanted
 
 
 def _is_idle(setting: Setting, current: Values) -> bool:

@@ -26,7 +26,7 @@ def on_shortage_read(state: AgentState, event: ShortageRead, _clocks: Clocks) ->
 
 
 def on_scan_finished(state: AgentState, _event: ScanFinished, _clocks: Clocks) -> StepResult:
-    """Forget the last attempted heartbeat, so that a due one is written without waiting (`has_news`).
+    """Forget the last attempted heartbeat, so that a due one is written without waiting (`is_urgent`).
 
     A new loan waits for a heartbeat, even if that equals the last one.
     """
@@ -43,14 +43,18 @@ def due_write(state: AgentState, clocks: Clocks) -> WriteHeartbeat | None:
     if node is None or not _may_write(state, node, clocks):
         return None
     heartbeat = (
-        _stop_notice(state, node) or _heartbeat(state, node, clocks) or _withdrawal(state, node, clocks)
+        _heartbeat_announcing_stop(state, node)
+        or _full_heartbeat(state, node, clocks)
+        or _heartbeat_withdrawing_away(state, node, clocks)
     )
-    if heartbeat is None or (heartbeat == node.heartbeat and clocks.uptime < state.heartbeats.renew_at):
+    if heartbeat is None:
+        return None
+    if heartbeat == node.heartbeat and clocks.uptime < state.heartbeats.renew_at:
         return None
     return WriteHeartbeat(node, heartbeat, clocks.now)
 
 
-def has_news(state: AgentState, clocks: Clocks) -> bool:
+def is_urgent(state: AgentState, clocks: Clocks) -> bool:
     """Whether a heartbeat is due that should not wait for the next regular sync.
 
     A heartbeat that equals the last attempt does wait, because it may just have been refused.
@@ -91,7 +95,7 @@ def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
     return state.is_armed and not state.requests.waiting
 
 
-def _stop_notice(state: AgentState, node: NodeState) -> Heartbeat | None:
+def _heartbeat_announcing_stop(state: AgentState, node: NodeState) -> Heartbeat | None:
     """Return the heartbeat that says that a lent host is about to suspend or shut down; else None.
 
     It lets no pod onto the Node, so it needs no scan.
@@ -101,34 +105,34 @@ def _stop_notice(state: AgentState, node: NodeState) -> Heartbeat | None:
     return evolve(node.heartbeat or _NO_SCAN, answer=None, host_stops=True)
 
 
-def _heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat | None:
+def _full_heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat | None:
     """Return the full heartbeat; None while the scan, a trigger or the sleep lock has no result yet.
 
     With a part missing, the heartbeat would look like that of an older agent.
     """
     heartbeat = scan_result(state, clocks)
-    if heartbeat is None or sleep_lock.is_pending(state):
+    if heartbeat is None or sleep_lock.awaits_logind(state):
         return None
-    for trigger, found in trigger_states(state).items():
-        if found.problem is None:
+    for trigger, trigger_state in trigger_states(state).items():
+        if trigger_state.problem is None:
             return None
-        heartbeat |= of_feature(trigger, works=not found.problem)
+        heartbeat |= of_feature(trigger, works=not trigger_state.problem)
     if state.heartbeats.shortage and not node.closed:
         heartbeat |= of_words(state.heartbeats.shortage.split())
-    answer = _answer(state, node, clocks)
-    return heartbeat | answer | sleep_lock.heartbeat_part(state) | wake_timer.heartbeat_part(state)
+    presence = _presence_part(state, node, clocks)
+    return heartbeat | presence | sleep_lock.heartbeat_part(state) | wake_timer.heartbeat_part(state)
 
 
-def _withdrawal(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat | None:
+def _heartbeat_withdrawing_away(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat | None:
     """Return the Node's heartbeat without its "owner is away", if that is no longer true; else None.
 
     Otherwise a loan could begin under the owner. This correction needs no scan of the processes.
     """
-    if node.heartbeat is None or not node.heartbeat.is_away or _answer(state, node, clocks).is_away:
+    if node.heartbeat is None or not node.heartbeat.is_away or _presence_part(state, node, clocks).is_away:
         return None
     return evolve(node.heartbeat, answer=None)
 
 
-def _answer(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat:
+def _presence_part(state: AgentState, node: NodeState, clocks: Clocks) -> Heartbeat:
     """Return the part of a heartbeat that says whether the owner is away."""
     return presence_now(state, clocks).answer(clocks.uptime, node, clocks.now)

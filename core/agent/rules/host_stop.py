@@ -62,37 +62,46 @@ def on_lock_answered(state: AgentState, event: DelayLockAnswered, clocks: Clocks
     stop = evolve(state.stop, in_flight=False, problem=event.problem)
     if not event.problem:
         return StepResult(evolve(state, stop=stop))
-    log = Log("warning", f"a suspend or a shutdown will not wait for the pods: {event.problem}")
     stop = evolve(stop, has_lock=False, retry_at=clocks.uptime + _RETRY)
-    return StepResult(evolve(state, stop=stop), () if event.problem == state.stop.problem else (log,))
+    was_logged = event.problem == state.stop.problem
+    if was_logged:
+        return StepResult(evolve(state, stop=stop))
+    log = Log("warning", f"a suspend or a shutdown will not wait for the pods: {event.problem}")
+    return StepResult(evolve(state, stop=stop), (log,))
 
 
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
-    """Hold the delay lock while a suspend or a shutdown would have to wait for the agent.
-
-    Once logind has announced one, release the lock as soon as the pods have ended and the wake-up timer is
-    set, or when `stop_delay` is over.
-    The delay lock is logind's inhibitor that makes a suspend or a shutdown wait. If logind's signal about the
-    end of the stop is lost, a timeout ends that state.
-    """
+    """Hold logind's delay lock while a suspend or a shutdown would have to wait for the agent."""
     stop = state.stop
     if stop.in_flight or state.settings.once:
         return StepResult(state)
     if stop.announced_at is None:
-        held = _needs_lock(state) and clocks.uptime >= stop.retry_at
-        return StepResult(state) if held == stop.has_lock else _set_lock(state, held=held)
-    time_left = stop.announced_at.awake + state.settings.stop_delay - clocks.awake
-    if not stop.has_lock:
-        return on_stop_ended(state, StopEnded(), clocks) if time_left < -_STOP_TIMEOUT else StepResult(state)
-    if time_left > 0 and (_may_have_pods(state) or (state.timer and state.timer.in_flight)):
+        wants_lock = _needs_lock(state) and clocks.uptime >= stop.retry_at
+        if wants_lock == stop.has_lock:
+            return StepResult(state)
+        return _set_delay_lock(state, held=wants_lock)
+    seconds_left = stop.announced_at.awake + state.settings.stop_delay - clocks.awake
+    if stop.has_lock:
+        return _release_lock_when_ready(state, clocks, seconds_left)
+    has_missed_end_of_stop = seconds_left < -_STOP_TIMEOUT
+    if has_missed_end_of_stop:
+        return on_stop_ended(state, StopEnded(), clocks)
+    return StepResult(state)
+
+
+def _release_lock_when_ready(state: AgentState, clocks: Clocks, seconds_left: float) -> StepResult:
+    """Let the host stop once the pods have ended and the wake-up timer is set, or the delay is over."""
+    may_have_pods = _may_have_pods(state)
+    is_setting_timer = state.timer is not None and state.timer.in_flight
+    if seconds_left > 0 and (may_have_pods or is_setting_timer):
+        if state.sync.call is None:
+            return StepResult(state)
         # While a call hangs, the sync asks for no tick.
-        return StepResult(
-            state, () if state.sync.call is None else (ScheduleTick(clocks.uptime + time_left),)
-        )
-    if not _may_have_pods(state):
-        return _set_lock(state, held=False)
-    log = Log("warning", "the host stops, although the end of its pods is not confirmed")
-    return _set_lock(state, held=False).after(log)
+        return StepResult(state, (ScheduleTick(clocks.uptime + seconds_left),))
+    release = _set_delay_lock(state, held=False)
+    if may_have_pods:
+        return release.after(Log("warning", "the host stops, although the end of its pods is not confirmed"))
+    return release
 
 
 def delays_stop(state: AgentState) -> bool:
@@ -105,8 +114,10 @@ def _needs_lock(state: AgentState) -> bool:
 
     An owner whose request cannot be delivered does not have to wait for pods.
     """
-    is_cut_off = bool(state.requests.waiting and state.known.error)
-    return (_is_lent(state) and not is_cut_off) or (state.node is not None and state.node.wants_timer)
+    has_undeliverable_request = bool(state.requests.waiting and state.known.error)
+    if _is_lent(state) and not has_undeliverable_request:
+        return True
+    return state.node is not None and state.node.wants_timer
 
 
 def _is_lent(state: AgentState) -> bool:
@@ -120,7 +131,7 @@ def _may_have_pods(state: AgentState) -> bool:
     return _is_lent(state) or (state.node is not None and state.node.pods is ClosedPods.ENDING)
 
 
-def _set_lock(state: AgentState, *, held: bool) -> StepResult:
+def _set_delay_lock(state: AgentState, *, held: bool) -> StepResult:
     """Return the step that takes or releases logind's lock that delays a suspend and a shutdown.
 
     The call is recorded as in flight, so that no second one starts before its result.

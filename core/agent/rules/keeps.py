@@ -16,24 +16,25 @@ from fivespot.core.instant import format_instant
 def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -> StepResult:
     """Apply and log a user's `request --until` or `--cancel`. Only a privileged user shortens another's.
 
-    Each user has an end of their own, and the latest one counts. `author` is another user whose later end
-    outlasts this request. An urgent sync then writes the keep to the Node.
+    Each user has an end of their own, and the latest one counts. An urgent sync then writes it to the Node.
     """
     keep = state.keeping.keep
     uid = event.asker.uid
-    before = keep.ends(state.node, clocks.now, clocks.uptime) if keep is not None else {}
-    ends = ends_after(before, event.asker, event.until, clocks.now)
-    author = overruling_author(ends, event.until)
-    if author is None or uid in before:
-        keep = keep_of(ends, clocks.now, clocks.uptime)
+    old_ends = keep.ends(state.node, clocks.now, clocks.uptime) if keep is not None else {}
+    new_ends = ends_after(old_ends, event.asker, event.until, clocks.now)
+    overruled_by = overruling_author(new_ends, event.until)
+    had_own_end = uid in old_ends
+    if overruled_by is None or had_own_end:
+        keep = keep_of(new_ends, clocks.now, clocks.uptime)
+    state = evolve(state, keeping=evolve(state.keeping, keep=keep, overruled_by=overruled_by))
+
     option = f"--until {format_instant(event.until)}" if clocks.now < event.until else "--cancel"
-    if author is None:
+    if overruled_by is None:
         log = Log("info", f"accepted `request {option}`", (("uid", uid),))
     else:
-        why = f"uid {author} keeps this machine until {format_instant(ends[author])}"
-        verb = "changed only the user's own end by" if uid in before else "refused"
+        why = f"uid {overruled_by} keeps this machine until {format_instant(new_ends[overruled_by])}"
+        verb = "changed only the user's own end by" if had_own_end else "refused"
         log = Log("warning", f"{verb} `request {option}`: {why}", (("uid", uid),))
-    state = evolve(state, keeping=evolve(state.keeping, keep=keep, overruled_by=author))
     return StepResult(with_urgent_sync(state), (log,))
 
 
@@ -64,15 +65,16 @@ def due_write(state: AgentState, clocks: Clocks) -> WriteKeep | None:
     """Return the write that puts the owner's keep on the Node; None if the Node needs none."""
     node = state.node
     keep = state.keeping.keep
-    until = undelivered_end(state, clocks)
-    if node is None or keep is None or until is None or not node.is_plain:
+    end = undelivered_end(state, clocks)
+    if node is None or keep is None or end is None or not node.is_plain:
         return None
-    if until <= clocks.now and node.kept_until is None:
+    is_cancelled = end <= clocks.now
+    if is_cancelled and node.kept_until is None:
         return None
-    return WriteKeep(node, keep, until, clocks.now)
+    return WriteKeep(node, keep, end, clocks.now)
 
 
-def follow_node(state: AgentState, clocks: Clocks, written: WriteKeep | None = None) -> StepResult:
+def adopt_keep_of_node(state: AgentState, clocks: Clocks, written: WriteKeep | None = None) -> StepResult:
     """Replace the agent's copy of the keep by the Node's, and clear the failures of earlier writes.
 
     Call this when the Node needs no `WriteKeep`, or has just got the one in `written`.
@@ -84,18 +86,17 @@ def follow_node(state: AgentState, clocks: Clocks, written: WriteKeep | None = N
     if node is None:
         return StepResult(state)
     keep = keeping.keep
-    until = undelivered_end(state, clocks)
+    unwritten_end = undelivered_end(state, clocks)
     has_plain_node = keeping.has_plain_node or node.is_plain
     # A Node of Cluster API cannot be kept. A plain Node looks the same until its machine claims it.
     may_be_plain = has_plain_node or node.claimed or not node.managed
-    is_void = until is not None and (until <= clocks.now or not may_be_plain)
-    changed_meanwhile = written is not None and written.keep != keep
-    if (node.is_plain or is_void) and not changed_meanwhile:
-        keep = keep_on(node, keep, written=until is not None)
-    followed = evolve(keeping, keep=keep, has_plain_node=has_plain_node, has_failed=False, refusals=0)
-    return StepResult(
-        evolve(state, keeping=followed), (SetProblem("keep", ""),) if keeping.has_failed else ()
-    )
+    needs_no_write = unwritten_end is not None and (unwritten_end <= clocks.now or not may_be_plain)
+    changed_during_write = written is not None and written.keep != keep
+    if (node.is_plain or needs_no_write) and not changed_during_write:
+        keep = keep_on(node, keep, written=unwritten_end is not None)
+    actions = (SetProblem("keep", ""),) if keeping.has_failed else ()
+    keeping = evolve(keeping, keep=keep, has_plain_node=has_plain_node, has_failed=False, refusals=0)
+    return StepResult(evolve(state, keeping=keeping), actions)
 
 
 def record_failure(state: AgentState, event: CallFailed) -> StepResult:

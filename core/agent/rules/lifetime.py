@@ -31,84 +31,89 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
     waits some seconds after it has noticed the hang, because the whole process may only have been paused.
     """
     lifetime = state.lifetime
-    seen_at = lifetime.hang_seen_at
+    noticed_at = lifetime.hang_seen_at
     if not hangs(state, clocks) or state.settings.dry_run or state.settings.once:
-        return StepResult(
-            state if seen_at is None else evolve(state, lifetime=evolve(lifetime, hang_seen_at=None))
-        )
-    if seen_at is None:
+        if noticed_at is not None:
+            state = evolve(state, lifetime=evolve(lifetime, hang_seen_at=None))
+        return StepResult(state)
+    if noticed_at is None:
         return StepResult(evolve(state, lifetime=evolve(lifetime, hang_seen_at=clocks.awake)))
-    is_certain = stalled_for(state, clocks) > _HANG_TIMEOUT and clocks.awake - seen_at >= _RESUME_TIMEOUT
-    if not is_certain or state.requests.waiting:
+    has_timed_out = stalled_for(state, clocks) > _HANG_TIMEOUT
+    may_still_resume = clocks.awake - noticed_at < _RESUME_TIMEOUT
+    if not has_timed_out or may_still_resume or state.requests.waiting:
         return StepResult(state)
     text = f"a read has hung for {_HANG_TIMEOUT} seconds, so the agent ends; check the host's network mounts"
     return _exit(state, Log("error", text), is_removed=False)
 
 
 def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> StepResult:
-    """Exit if the Node has lost the agent's label (`--while-labelled`).
+    """Exit if the Node has lost the agent's label. If the host has left its cluster, search for its pods.
 
-    If the host may have left its cluster, start a search for a kubelet or a pod.
-    The agent removes itself only after these have ended, because the owner needs it while pods run. If the
-    host is back in its cluster, log that the agent stays.
+    In the second case the agent removes itself only after the kubelet and the pods have ended, because the
+    owner needs it while pods run.
     """
     if not (state.settings.while_labelled or state.settings.while_exists):
         return StepResult(state)
-    lifetime = _observed(state, event, clocks)
-    state = evolve(state, lifetime=lifetime)
-    node = state.known.node
-    # A Node that registers again has no label yet, which does not turn the agent off.
-    if (
-        state.settings.while_labelled
-        and node is not None
-        and not node.labelled
-        and not lifetime.node_was_deleted
-    ):
-        return _exit(
-            state, Log("info", "the Node has lost the label of the agent; the agent ends"), is_removed=True
-        )
-    if _why_left(state, clocks):
-        if clocks.uptime < lifetime.search_at:
-            return StepResult(state)
-        state = evolve(state, lifetime=evolve(lifetime, search_at=math.inf))
-        return StepResult(with_urgent_sync(state), (FindKubernetes(),))
-    if not lifetime.awaited_pid:
+    state = evolve(state, lifetime=_with_signs_of_leaving(state, event, clocks))
+    if state.settings.while_labelled and _has_lost_label(state):
+        log = Log("info", "the Node has lost the label of the agent; the agent ends")
+        return _exit(state, log, is_removed=True)
+    if _why_host_has_left(state, clocks):
+        return _search_kubernetes_if_due(state, clocks)
+    if not state.lifetime.awaited_pid:
         return StepResult(state)
     log = Log("info", "the host is in its cluster again; the agent stays installed")
-    return StepResult(evolve(state, lifetime=evolve(lifetime, awaited_pid=0)), (log,))
+    return StepResult(evolve(state, lifetime=evolve(state.lifetime, awaited_pid=0)), (log,))
+
+
+def _has_lost_label(state: AgentState) -> bool:
+    """Whether the agent's label was removed. A Node that registers again merely has no label yet."""
+    node = state.known.node
+    return node is not None and not node.labelled and not state.lifetime.node_was_deleted
+
+
+def _search_kubernetes_if_due(state: AgentState, clocks: Clocks) -> StepResult:
+    if clocks.uptime < state.lifetime.search_at:
+        return StepResult(state)
+    # No second search begins while this one is in flight.
+    state = evolve(state, lifetime=evolve(state.lifetime, search_at=math.inf))
+    return StepResult(with_urgent_sync(state), (FindKubernetes(),))
 
 
 def on_kubernetes_searched(state: AgentState, event: KubernetesSearched, clocks: Clocks) -> StepResult:
     """Exit if the host has left its cluster and the search found no kubelet or pod; else search later."""
     state = evolve(state, lifetime=evolve(state.lifetime, search_at=clocks.uptime + _SEARCH_INTERVAL))
-    why = _why_left(state, clocks)
-    if why and not event.pid:
-        return _exit(
-            state, Log("info", f"{why}, and no kubelet or pod runs; the agent ends"), is_removed=True
-        )
-    if not why or event.pid == state.lifetime.awaited_pid:
+    why = _why_host_has_left(state, clocks)
+    if not why:
         return StepResult(state)
+    if not event.pid:
+        log = Log("info", f"{why}, and no kubelet or pod runs; the agent ends")
+        return _exit(state, log, is_removed=True)
+    if event.pid == state.lifetime.awaited_pid:
+        return StepResult(state)  # already logged
     text = f"{why}; the agent stays until the kubelet and all pods have ended"
     log = Log("warning", text, (("pid", event.pid), ("comm", event.comm)))
     return StepResult(evolve(state, lifetime=evolve(state.lifetime, awaited_pid=event.pid)), (log,))
 
 
-def _observed(state: AgentState, event: HostChecked, clocks: Clocks) -> Lifetime:
+def _with_signs_of_leaving(state: AgentState, event: HostChecked, clocks: Clocks) -> Lifetime:
     """Return the updated signs that the host has left its cluster, after which the agent removes itself.
 
     These are since when the file of `--while-exists` is missing, and whether the Node was deleted. A deletion
     counts until a new Node has the agent's label.
     """
     lifetime = state.lifetime
-    since = clocks.awake if lifetime.file_missing_since is None else lifetime.file_missing_since
+    missing_since = lifetime.file_missing_since
+    if not event.file_is_missing:
+        missing_since = None
+    elif missing_since is None:
+        missing_since = clocks.awake
     is_labelled = state.known.node is not None and state.known.node.labelled
     was_deleted = state.known.is_deleted or (lifetime.node_was_deleted and not is_labelled)
-    return evolve(
-        lifetime, file_missing_since=since if event.file_is_missing else None, node_was_deleted=was_deleted
-    )
+    return evolve(lifetime, file_missing_since=missing_since, node_was_deleted=was_deleted)
 
 
-def _why_left(state: AgentState, clocks: Clocks) -> str:
+def _why_host_has_left(state: AgentState, clocks: Clocks) -> str:
     """Return why the host seems to have left its cluster; empty if it does not."""
     if state.settings.while_labelled and state.lifetime.node_was_deleted:
         return "the Node was deleted"

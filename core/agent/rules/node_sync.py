@@ -51,13 +51,13 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
     sync = state.sync
     if sync.call is not None or state.settings.dry_run:
         return StepResult(state)
-    is_urgent = sync.is_urgent or heartbeats.has_news(state, clocks)
-    at = sync.not_before if is_urgent else max(sync.not_before, sync.due_at)
-    if clocks.uptime >= at:
-        return _begin(state, clocks)
-    if at == sync.tick_at:
+    is_urgent = sync.is_urgent or heartbeats.is_urgent(state, clocks)
+    next_sync_at = sync.not_before if is_urgent else max(sync.not_before, sync.due_at)
+    if clocks.uptime >= next_sync_at:
+        return _begin_sync(state, clocks)
+    if next_sync_at == sync.tick_at:
         return StepResult(state)
-    return StepResult(evolve(state, sync=evolve(sync, tick_at=at)), (ScheduleTick(at),))
+    return StepResult(evolve(state, sync=evolve(sync, tick_at=next_sync_at)), (ScheduleTick(next_sync_at),))
 
 
 def on_status_asked(state: AgentState, _event: StatusAsked, _clocks: Clocks) -> StepResult:
@@ -85,38 +85,46 @@ def on_call_succeeded(state: AgentState, _event: NodeRead, clocks: Clocks) -> St
     match state.sync.call:
         case WriteHeartbeat() as write:
             state = heartbeats.record_write(state, write, clocks)
-            return StepResult(_rest(state, clocks), (SetProblem("heartbeat", ""),))
+            return StepResult(_schedule_next_sync(state, clocks), (SetProblem("heartbeat", ""),))
         case WriteRequest():
-            return _succeed(state, clocks)
+            return _finish_successful_sync(state, clocks)
         case WriteKeep() as written:
-            state, actions = keeps.follow_node(state, clocks, written)
-        case _:
-            if (due := keeps.due_write(state, clocks)) is not None:
-                return _call(state, due)
-            state, actions = keeps.follow_node(state, clocks)
-    return (_request(state, clocks) or _succeed(state, clocks)).after(*actions)
+            state, actions = keeps.adopt_keep_of_node(state, clocks, written)
+        case _:  # ReadNode
+            keep_write = keeps.due_write(state, clocks)
+            if keep_write is not None:
+                return _start_call(state, keep_write)
+            state, actions = keeps.adopt_keep_of_node(state, clocks)
+    return _continue_after_keep(state, clocks).after(*actions)
 
 
 def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> StepResult:
     """Handle a failed API call: continue the sync with the Node if a later stage can succeed, else end it.
 
     A conflict on a request from the cached Node leads to a new read. A failed keep does not hold up the
-    request. A heartbeat is retried soon after a conflict, and otherwise at the next sync. Any other failure
-    is recorded as the Node's error, and is retried.
+    request. A heartbeat is retried soon after a conflict, and otherwise at the next sync.
     """
     is_conflict = event.failure is CallFailure.CONFLICT
     match state.sync.call:
         case WriteRequest(is_cached=True) if is_conflict:
-            return _call(state, ReadNode())
+            return _start_call(state, ReadNode())
         case WriteKeep() if not is_conflict:
             state, actions = keeps.record_failure(state, event)
-            return (_request(state, clocks) or _succeed(state, clocks)).after(*actions)
+            return _continue_after_keep(state, clocks).after(*actions)
         case WriteHeartbeat() if is_conflict:
             # The Node stays closed until it has the heartbeat, so do not wait for the next regular sync.
-            return StepResult(with_urgent_sync(_rest(_paused(state, clocks, _PAUSE), clocks)))
+            state = _with_pause(state, clocks, _PAUSE)
+            state = _schedule_next_sync(state, clocks)
+            return StepResult(with_urgent_sync(state))
         case WriteHeartbeat():
             problem = SetProblem("heartbeat", f"the heartbeat was not written: {event.message}", "warning")
-            return StepResult(_rest(state, clocks), (problem,))
+            return StepResult(_schedule_next_sync(state, clocks), (problem,))
+    return _finish_failed_sync(state, event, clocks)
+
+
+def _finish_failed_sync(state: AgentState, event: CallFailed, clocks: Clocks) -> StepResult:
+    """End the sync, record the failure as the Node's error, and schedule a retry."""
+    is_conflict = event.failure is CallFailure.CONFLICT
     # After a conflict, the answer to a user waits for the retry.
     fresh_as_of = state.sync.fresh_as_of if is_conflict else state.sync.begun_at
     state = evolve(
@@ -124,7 +132,7 @@ def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> Step
         known=evolve(state.known, name=event.name, error=event.message),
         sync=evolve(state.sync, online_since=None, fresh_as_of=fresh_as_of),
     )
-    return StepResult(_end(state, clocks, needs_retry=True), (SetProblem("node", event.message),))
+    return StepResult(_end_sync(state, clocks, needs_retry=True), (SetProblem("node", event.message),))
 
 
 def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> StepResult:
@@ -136,34 +144,38 @@ def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> St
     why = event.not_joined or f"there is no Node {event.name}; if it has another name, set --node-name"
     is_deleted = state.known.is_deleted or not event.not_joined
     state = evolve(
-        requests.without_handled(state),
+        requests.without_handled_matches(state),
         known=KnownNode(name=event.name, absence=why, is_deleted=is_deleted),
         sync=evolve(state.sync, fresh_as_of=state.sync.begun_at),
     )
     problem = SetProblem("node", why, "info" if event.not_joined else "error")
-    return StepResult(_end(state, clocks, needs_retry=False), (problem,))
+    return StepResult(_end_sync(state, clocks, needs_retry=False), (problem,))
 
 
-def _begin(state: AgentState, clocks: Clocks) -> StepResult:
-    """Begin a sync: write a due request at once if the cached Node is usable, else read the Node.
+def _begin_sync(state: AgentState, clocks: Clocks) -> StepResult:
+    """Write a due request at once if the cached Node is usable, else read the Node.
 
-    A sync is one round of API calls for the Node. It handles only the causes to request the host that wait
-    now.
+    The sync handles only the matches that wait now.
     """
     sync = evolve(state.sync, begun_at=clocks.uptime, matches=state.requests.waiting, is_urgent=False)
     state = evolve(state, sync=sync)
     if state.known.problem or keeps.undelivered_end(state, clocks) is not None:
-        return _call(state, ReadNode())
+        return _start_call(state, ReadNode())
     # The Node was read a few seconds ago. If it has not changed since, the owner waits for only one call.
-    return _request(state, clocks, is_cached=True) or _call(state, ReadNode())
+    return _start_request_if_due(state, clocks, is_cached=True) or _start_call(state, ReadNode())
 
 
-def _call(state: AgentState, call: NodeCall) -> StepResult:
+def _continue_after_keep(state: AgentState, clocks: Clocks) -> StepResult:
+    """Write the reclaim request if one is due, else go on to the heartbeat."""
+    return _start_request_if_due(state, clocks) or _finish_successful_sync(state, clocks)
+
+
+def _start_call(state: AgentState, call: NodeCall) -> StepResult:
     """Return the step that sends an API call, and records it as in flight so that no second one starts."""
     return StepResult(evolve(state, sync=evolve(state.sync, call=call)), (call,))
 
 
-def _request(state: AgentState, clocks: Clocks, *, is_cached: bool = False) -> StepResult | None:
+def _start_request_if_due(state: AgentState, clocks: Clocks, *, is_cached: bool = False) -> StepResult | None:
     """Return the step that writes a reclaim request to the Node; None if none is due.
 
     `is_cached`: this sync has not read the Node, so a conflict only means that it has to be read first.
@@ -173,10 +185,10 @@ def _request(state: AgentState, clocks: Clocks, *, is_cached: bool = False) -> S
     if node is None or match is None:
         return None
     state = evolve(state, requests=evolve(state.requests, sent=match))
-    return _call(state, WriteRequest(node, match, is_cached))
+    return _start_call(state, WriteRequest(node, match, is_cached))
 
 
-def _succeed(state: AgentState, clocks: Clocks) -> StepResult:
+def _finish_successful_sync(state: AgentState, clocks: Clocks) -> StepResult:
     """End a sync in which the Node has got its request, or needs none. Then write a due heartbeat.
 
     The last error is cleared. The causes to request the host (matches) that this sync has handled are
@@ -189,16 +201,16 @@ def _succeed(state: AgentState, clocks: Clocks) -> StepResult:
         known=evolve(state.known, error=""),
         sync=evolve(sync, online_since=online_since, fresh_as_of=sync.begun_at),
     )
-    matches_wait = _awaits_kubelet(state, clocks, online_since)
-    if not matches_wait:
-        state = requests.without_handled(state)
-    state = _end(state, clocks, needs_retry=matches_wait or keeps.needs_retry(state))
+    awaits_report = _awaits_kubelet(state, clocks, online_since)
+    if not awaits_report:
+        state = requests.without_handled_matches(state)
+    state = _end_sync(state, clocks, needs_retry=awaits_report or keeps.needs_retry(state))
     problem = SetProblem("node", state.known.mismatch)
-    write = heartbeats.due_write(state, clocks)
-    if write is None:
+    heartbeat_write = heartbeats.due_write(state, clocks)
+    if heartbeat_write is None:
         return StepResult(state, (problem,))
-    state = evolve(state, heartbeats=evolve(state.heartbeats, tried=write.heartbeat))
-    return _call(state, write).after(problem)
+    state = evolve(state, heartbeats=evolve(state.heartbeats, tried=heartbeat_write.heartbeat))
+    return _start_call(state, heartbeat_write).after(problem)
 
 
 def _awaits_kubelet(state: AgentState, clocks: Clocks, online_since: float) -> bool:
@@ -214,27 +226,29 @@ def _awaits_kubelet(state: AgentState, clocks: Clocks, online_since: float) -> b
     return awaits_kubelet(state.sync.matches[-1], node, host, clocks.uptime, online_since)
 
 
-def _end(state: AgentState, clocks: Clocks, *, needs_retry: bool) -> AgentState:
+def _end_sync(state: AgentState, clocks: Clocks, *, needs_retry: bool) -> AgentState:
     """Return the state after a sync with the API server, with the time of the next one.
 
     A failure is retried soon only if the owner waits for a request or a keep. If matching programs have led
     to no request, the next sync pauses: a build may start a hundred of them a second.
     """
-    if state.sync.matches and state.requests.written_at < state.sync.begun_at:
+    has_written_request = state.requests.written_at >= state.sync.begun_at
+    if state.sync.matches and not has_written_request:
         is_idle = state.known.node is not None and state.known.node.is_idle
-        state = _paused(state, clocks, _IDLE_PAUSE if is_idle else _PAUSE)
+        state = _with_pause(state, clocks, _IDLE_PAUSE if is_idle else _PAUSE)
     owner_waits = bool(state.requests.waiting) or keeps.undelivered_end(state, clocks) is not None
     failures = state.sync.failures + 1 if needs_retry and owner_waits else 0
-    return _rest(evolve(state, sync=evolve(state.sync, matches=(), failures=failures)), clocks)
+    state = evolve(state, sync=evolve(state.sync, matches=(), failures=failures))
+    return _schedule_next_sync(state, clocks)
 
 
-def _paused(state: AgentState, clocks: Clocks, seconds: float) -> AgentState:
+def _with_pause(state: AgentState, clocks: Clocks, seconds: float) -> AgentState:
     """Return the state in which no sync with the API server begins for `seconds`, not even an urgent one."""
     not_before = max(state.sync.not_before, clocks.uptime + seconds)
     return evolve(state, sync=evolve(state.sync, not_before=not_before))
 
 
-def _rest(state: AgentState, clocks: Clocks) -> AgentState:
+def _schedule_next_sync(state: AgentState, clocks: Clocks) -> AgentState:
     """Return the state without a call in flight, and with the time of the next regular sync.
 
     That sync comes sooner while a suspend waits for the pods, after a failure, and when a loan is about to

@@ -52,7 +52,10 @@ def on_host_requested(state: AgentState, event: HostRequested, clocks: Clocks) -
 
 def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -> StepResult:
     """Request the host for `request --until`. A Node of Cluster API cannot be kept, but it is given back."""
-    return StepResult(_with_match(state, KEEP_REASON, clocks) if clocks.now < event.until else state)
+    is_cancellation = event.until <= clocks.now
+    if is_cancellation:
+        return StepResult(state)
+    return StepResult(_with_match(state, KEEP_REASON, clocks))
 
 
 def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResult:
@@ -73,7 +76,7 @@ def expects_request(state: AgentState) -> bool:
 
     If not, the watcher reports that program again at its next scan.
     """
-    return state.is_armed or _loan_id(state) is None
+    return state.is_armed or _last_known_loan_id(state) is None
 
 
 def due_request(state: AgentState, clocks: Clocks) -> Match | None:
@@ -85,17 +88,17 @@ def due_request(state: AgentState, clocks: Clocks) -> Match | None:
     node = state.node
     if node is None or node.requested:
         return None
-    match = next((it for it in state.sync.matches if was_lent(it, node, clocks.uptime)), None)
-    return with_keeping(match, node, undelivered_end(state, clocks), clocks.now, state.keeping.refusals)
+    matches_during_loan = (match for match in state.sync.matches if was_lent(match, node, clocks.uptime))
+    first_match = next(matches_during_loan, None)
+    return with_keeping(first_match, node, undelivered_end(state, clocks), clocks.now, state.keeping.refusals)
 
 
-def without_handled(state: AgentState) -> AgentState:
+def without_handled_matches(state: AgentState) -> AgentState:
     """Return the state without the waiting matches that the present sync has handled.
 
     A match from after the start of the sync stays, because it needs a newer read of the Node.
-    A match is a cause to request the host, and a sync is one round of API calls for the Node.
     """
-    waiting = tuple(it for it in state.requests.waiting if it not in state.sync.matches)
+    waiting = tuple(match for match in state.requests.waiting if match not in state.sync.matches)
     return evolve(state, requests=evolve(state.requests, waiting=waiting))
 
 
@@ -108,16 +111,23 @@ def _with_match(state: AgentState, reason: str, clocks: Clocks, executable: str 
     """
     requests = state.requests
     match = Match(
-        reason=reason, executable=executable, at=clocks.now, uptime=clocks.uptime, uid=_loan_id(state)
+        reason=reason,
+        executable=executable,
+        at=clocks.now,
+        uptime=clocks.uptime,
+        uid=_last_known_loan_id(state),
     )
     node = state.known.node
-    has_cause = bool(requests.waiting) or (node is not None and node.requested)
-    shown = requests.shown if has_cause and requests.shown is not None else match
-    requests = evolve(requests, waiting=(*requests.waiting[:1], match), shown=shown)
+    has_pending_request = bool(requests.waiting) or (node is not None and node.requested)
+    shown = requests.shown
+    if shown is None or not has_pending_request:
+        shown = match
+    first_and_latest = (*requests.waiting[:1], match)
+    requests = evolve(requests, waiting=first_and_latest, shown=shown)
     return with_urgent_sync(evolve(state, requests=requests))
 
 
-def _loan_id(state: AgentState) -> str | None:
+def _last_known_loan_id(state: AgentState) -> str | None:
     """Return the loan's id at the last read of the Node; empty without a loan or a Node, None if unknown.
 
     It is stored with each cause to request the host, so that a cause from before a loan does not end that

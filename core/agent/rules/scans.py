@@ -67,23 +67,25 @@ def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepRes
     A valid list is stored, so that the agent has it after a boot without a network.
     """
     if not state.is_armed:
-        state = _disarmed(state)
+        state = _without_scanned_loan(state)
     if state.settings.list_file or state.node is None:
         return StepResult(state)
     # The stored copy has to be usable as a list of its own, as after a rollback.
     text = with_known_keys(state.node.config)
     if text == state.scans.node_text:
         return StepResult(state)
-    read = read_node_list(text)
-    done = on_config_read(evolve(state, scans=evolve(state.scans, node_text=text)), read, clocks)
-    if read.config is None:
-        return done  # the previous list stays in force, also after a restart
-    return done.after(StoreList(text if read.config.armed else ""))
+    state = evolve(state, scans=evolve(state.scans, node_text=text))
+    parsed = read_node_list(text)
+    result = on_config_read(state, parsed, clocks)
+    if parsed.config is None:
+        return result  # the previous list stays in force, also after a restart
+    text_to_store = text if parsed.config.armed else ""
+    return result.after(StoreList(text_to_store))
 
 
 def on_node_missing(state: AgentState, _event: NodeMissing, _clocks: Clocks) -> StepResult:
     """Forget the loan of the last full scan, so that the next Node gets a new full scan."""
-    return StepResult(_disarmed(state))
+    return StepResult(_without_scanned_loan(state))
 
 
 def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> StepResult:
@@ -97,7 +99,9 @@ def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> S
     scans = state.scans
     due_at = clocks.uptime + _SCAN_INTERVAL
     if _needs_whole_scan(state):
-        scans = evolve(scans, list_is_new=False, loan_id=_armed_loan(state), result=None, due_at=due_at)
+        scans = evolve(
+            scans, list_is_new=False, loan_id=_reclaimable_loan_id(state), result=None, due_at=due_at
+        )
         return StepResult(evolve(state, scans=scans), (BeginScan(scans.config, whole=True, again=True),))
     if clocks.uptime < scans.due_at:
         return StepResult(state)
@@ -127,8 +131,9 @@ def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> 
     else:
         result = Heartbeat(digest=list_digest(scans.config), owner_first=event.owner_first)
         scans = evolve(scans, result=result, finished_at=clocks.uptime)
-    changed = event.hidden != state.scans.hidden or state.scans.result is None
-    return StepResult(evolve(state, scans=scans), (SetProblem("processes", event.hidden),) if changed else ())
+    updates_readyz = event.hidden != state.scans.hidden or state.scans.result is None
+    actions = (SetProblem("processes", event.hidden),) if updates_readyz else ()
+    return StepResult(evolve(state, scans=scans), actions)
 
 
 def scan_result(state: AgentState, clocks: Clocks) -> Heartbeat | None:
@@ -143,10 +148,13 @@ def _needs_whole_scan(state: AgentState) -> bool:
 
     A listed program may have started before either, and has to request the host now.
     """
-    return state.scans.list_is_new or _armed_loan(state) not in {None, state.scans.loan_id}
+    if state.scans.list_is_new:
+        return True
+    loan_id = _reclaimable_loan_id(state)
+    return loan_id is not None and loan_id != state.scans.loan_id
 
 
-def _armed_loan(state: AgentState) -> str | None:
+def _reclaimable_loan_id(state: AgentState) -> str | None:
     """Return the Node's `loan_id` if a new request would end pods; else None.
 
     A change of this id shows that a loan has begun, which needs a new scan of all processes.
@@ -155,7 +163,7 @@ def _armed_loan(state: AgentState) -> str | None:
     return node.loan_id if node is not None and state.is_armed else None
 
 
-def _disarmed(state: AgentState) -> AgentState:
+def _without_scanned_loan(state: AgentState) -> AgentState:
     """Return the state that requires a full scan as soon as a request would end pods again.
 
     Until then matches are dropped, so programs that still run have to be matched again.

@@ -52,8 +52,10 @@ def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
         return Sleep.EXPIRED
     # A closed Node gets no request, so only the agent knows of one during the wait for a loan.
     by_hand_at = state.requests.by_hand_at
-    if wanted is Sleep.AWAITS_LOAN and by_hand_at and loan_alarms(node)[0] <= by_hand_at <= clocks.now:
-        return Sleep.ALLOWED
+    if wanted is Sleep.AWAITS_LOAN and by_hand_at is not None:
+        waiting_since = loan_alarms(node)[0]
+        if waiting_since <= by_hand_at <= clocks.now:
+            return Sleep.ALLOWED
     return wanted
 
 
@@ -66,13 +68,13 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
     if lock.call is not None or state.settings.once:
         return StepResult(state)
     if not _is_in_use(state):
-        return StepResult(
-            state if lock.checked_at is None else evolve(state, lock=evolve(lock, checked_at=None))
-        )
+        if lock.checked_at is not None:
+            state = evolve(state, lock=evolve(lock, checked_at=None))
+        return StepResult(state)
     wanted = wanted_sleep(state, clocks)
     if wanted is lock.wanted and clocks.uptime < lock.due_at:
         return StepResult(state)
-    return _check(state, wanted, clocks)
+    return _start_check(state, wanted, clocks)
 
 
 def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResult:
@@ -88,40 +90,49 @@ def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResu
 
 
 def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> StepResult:
-    """Take the sleep lock if it is wanted, and lid and battery allow it; else release it.
+    """Take or release the sleep lock, and suspend the host if the lock has prevented a needed suspend.
 
-    Also suspend the host if the lock has prevented a suspend that the host needs.
-    A desktop does not repeat a suspend that logind has refused. `owed_since` is since when the agent owes
-    one.
+    A desktop does not repeat a suspend that logind has refused, so the agent owes that suspend.
     """
     wanted = wanted_sleep(state, clocks)
-    lock = state.lock
-    lid = lid_after(lock.lid, event.lid, on_battery=event.on_battery)
+    old_lock = state.lock
+    lid = lid_after(old_lock.lid, event.lid, on_battery=event.on_battery)
     needed = sleep.needed_sleep(lid, on_battery=event.on_battery)
     # On mains, only a lid that the agent has seen open shows that a person wants a sleep.
-    has_prevented = lock.kept_awake and (event.on_battery or lock.lid is Lid.OPEN)
-    owed_since = sleep.owed_since(lock.owed_since, needed, clocks.now, kept_awake=has_prevented)
-    state = evolve(state, lock=evolve(_with_sessions(lock, event, clocks), call=None, wanted=wanted, lid=lid))
-    blocks_idle = state.lock.blocks_idle
-    if wanted not in LOCK_REASONS:
-        state, actions = _enter(state, wanted)
-    elif needed is not None:
-        state, actions = _enter(state, needed)
-    elif wanted is lock.state and event.lock_is_held and blocks_idle == lock.blocks_idle:
-        actions = ()
-    else:
-        state, actions = _call(state, TakeLock(LOCK_REASONS[wanted], blocks_idle))
+    has_prevented = old_lock.kept_awake and (event.on_battery or old_lock.lid is Lid.OPEN)
+    owed_since = sleep.owed_since(old_lock.owed_since, needed, clocks.now, kept_awake=has_prevented)
+
+    new_lock = evolve(_with_idle_blocking(old_lock, event, clocks), call=None, wanted=wanted, lid=lid)
+    is_lock_current = event.lock_is_held and new_lock.blocks_idle == old_lock.blocks_idle
+    state = evolve(state, lock=new_lock)
+    state, actions = _take_or_release_lock(state, needed, is_lock_current=is_lock_current)
+
     if owed_since is None:
-        return _owes_nothing(state).after(*actions)
+        return _forget_owed_suspend(state).after(*actions)
     state = evolve(state, lock=evolve(state.lock, owed_since=owed_since))
-    return _make_up(state, evolve(event, lid=lid), clocks).after(*actions)
+    return _suspend_if_due(state, evolve(event, lid=lid), clocks).after(*actions)
+
+
+def _take_or_release_lock(state: AgentState, needed: Sleep | None, *, is_lock_current: bool) -> StepResult:
+    """Take the sleep lock if it is wanted and no sleep is `needed` for lid or battery; else release it.
+
+    `is_lock_current`: logind still has our lock, and that lock has the right `blocks_idle`.
+    """
+    lock = state.lock
+    if lock.wanted not in LOCK_REASONS:
+        return _enter_lock_state(state, lock.wanted)
+    if needed is not None:
+        return _enter_lock_state(state, needed)
+    if lock.wanted is lock.state and is_lock_current:
+        return StepResult(state)
+    return _start_call(state, TakeLock(LOCK_REASONS[lock.wanted], lock.blocks_idle))
 
 
 def on_lock_answered(state: AgentState, event: LockAnswered, _clocks: Clocks) -> StepResult:
     """Record that logind has granted the sleep lock, or report its refusal. The next check tries again."""
     state = evolve(state, lock=evolve(state.lock, call=None))
     if not event.problem:
-        return _enter(state, state.lock.wanted)
+        return _enter_lock_state(state, state.lock.wanted)
     return StepResult(
         evolve(state, lock=evolve(state.lock, state=Sleep.REFUSED)), (SetProblem(_PART, event.problem),)
     )
@@ -135,13 +146,13 @@ def on_suspend_answered(state: AgentState, event: SuspendAnswered, _clocks: Cloc
     why = state.lock.call.why if isinstance(state.lock.call, Suspend) else ""
     state = evolve(state, lock=evolve(state.lock, call=None))
     if event.problem:
-        return StepResult(state, (_stays_awake(why, event.problem),))
-    return _owes_nothing(state).after(
+        return StepResult(state, (_cannot_suspend_warning(why, event.problem),))
+    return _forget_owed_suspend(state).after(
         Log("info", f"suspending the host: {why}, and 5-Spot has kept it awake")
     )
 
 
-def is_pending(state: AgentState) -> bool:
+def awaits_logind(state: AgentState) -> bool:
     """Whether a loan asks for the sleep lock, and logind has yet to answer. The heartbeat waits for that."""
     return lock_end(state.node) is not None and state.lock.state is Sleep.ALLOWED
 
@@ -160,62 +171,66 @@ def _is_in_use(state: AgentState) -> bool:
     docked lid remains.
     """
     node = state.node
-    is_asked = node is not None and (node.wants_timer or lock_end(node) is not None)
+    if node is not None and (node.wants_timer or lock_end(node) is not None):
+        return True
     lock = state.lock
-    return (
-        is_asked or lock.state is not Sleep.ALLOWED or lock.owed_since is not None or lock.lid is Lid.DOCKED
-    )
+    return lock.state is not Sleep.ALLOWED or lock.owed_since is not None or lock.lid is Lid.DOCKED
 
 
-def _check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult:
-    """Start a check of the sleep lock: release it if it is not `wanted`, and read lid and battery if needed.
-
-    Also record whether 5-Spot has `kept_awake` the host, by its lock or by its wake-up timer. Only then may
-    the agent owe a suspend. A suspend since the last check settles an owed one. An open lid is forgotten if
-    it may have been closed unnoticed.
-    """
-    checked_at = state.lock.checked_at
-    kept_awake = state.lock.state in LOCK_REASONS
-    has_slept = checked_at is not None and clocks.has_slept_since(checked_at)
-    lid = state.lock.lid
-    if lid is Lid.OPEN and (has_slept or not kept_awake):
-        lid = None
-    actions: tuple[Action, ...] = ()
-    if checked_at is not None and has_slept:
-        state, actions = _owes_nothing(state)
-        kept_awake = was_woken(node_with_keep(state, clocks), checked_at.now, clocks.now, state.stop.alarm.at)
-    due_at = clocks.uptime + _CHECK_INTERVAL
-    lock = evolve(state.lock, wanted=wanted, checked_at=clocks, due_at=due_at, kept_awake=kept_awake, lid=lid)
-    state = evolve(state, lock=lock)
+def _start_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult:
+    """Release the sleep lock if it is not `wanted`, and read lid and battery if they matter."""
+    state, actions = _record_check(state, wanted, clocks)
+    lock = state.lock
     if wanted not in LOCK_REASONS:
-        state, actions = _enter(state, wanted).after(*actions)
-    owes_sleep = lock.owed_since is not None
+        state, actions = _enter_lock_state(state, wanted).after(*actions)
+    owes_suspend = lock.owed_since is not None
     # By day, logind and the battery are read only to notice that a laptop leaves its dock.
-    if wanted in LOCK_REASONS or kept_awake or owes_sleep or lid is Lid.DOCKED:
-        with_sessions = owes_sleep or clocks.uptime >= lock.sessions_due_at
-        return _call(state, ReadPower(with_sessions)).after(*actions)
+    if wanted in LOCK_REASONS or lock.kept_awake or owes_suspend or lock.lid is Lid.DOCKED:
+        with_sessions = owes_suspend or clocks.uptime >= lock.sessions_due_at
+        return _start_call(state, ReadPower(with_sessions)).after(*actions)
     return StepResult(state, actions)
 
 
-def _with_sessions(lock: SleepLock, power: PowerRead, clocks: Clocks) -> SleepLock:
+def _record_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult:
+    """Record the time of a check, and whether 5-Spot's lock or wake-up timer has kept the host awake.
+
+    Only then may the agent owe a suspend. A suspend since the last check settles an owed one.
+    """
+    last_check = state.lock.checked_at
+    kept_awake = state.lock.state in LOCK_REASONS
+    has_slept = last_check is not None and clocks.has_slept_since(last_check)
+    lid = state.lock.lid
+    if lid is Lid.OPEN and (has_slept or not kept_awake):
+        lid = None  # it may have been closed unnoticed
+    actions: tuple[Action, ...] = ()
+    if last_check is not None and has_slept:
+        state, actions = _forget_owed_suspend(state)
+        kept_awake = was_woken(node_with_keep(state, clocks), last_check.now, clocks.now, state.stop.alarm.at)
+    due_at = clocks.uptime + _CHECK_INTERVAL
+    lock = evolve(state.lock, wanted=wanted, checked_at=clocks, due_at=due_at, kept_awake=kept_awake, lid=lid)
+    return StepResult(evolve(state, lock=lock), actions)
+
+
+def _with_idle_blocking(lock: SleepLock, power: PowerRead, clocks: Clocks) -> SleepLock:
     """Return the lock's state with `blocks_idle` updated, if `power` has a new read of the sessions.
 
     KDE Plasma ignores the weak sleep lock, and would ask for a password. It does respect a lock for `idle`.
     While its screen is locked, that lock does not keep the screen on.
     """
-    if lock.call != ReadPower(with_sessions=True) or power.problem:
+    has_read_sessions = lock.call == ReadPower(with_sessions=True) and not power.problem
+    if not has_read_sessions:
         return lock
-    plasmas = [it for it in power.sessions if is_plasma(it, power.lid_takers)]
+    plasmas = [session for session in power.sessions if is_plasma(session, power.lid_takers)]
     due_at = clocks.uptime if plasmas else clocks.uptime + _SESSIONS_INTERVAL
-    return evolve(lock, blocks_idle=any(it.locked for it in plasmas), sessions_due_at=due_at)
+    return evolve(lock, blocks_idle=any(session.locked for session in plasmas), sessions_due_at=due_at)
 
 
-def _call(state: AgentState, call: SleepCall) -> StepResult:
+def _start_call(state: AgentState, call: SleepCall) -> StepResult:
     """Return the step that sends a call to logind, and marks it in flight so that no check overlaps it."""
     return StepResult(evolve(state, lock=evolve(state.lock, call=call)), (call,))
 
 
-def _enter(state: AgentState, new: Sleep) -> StepResult:
+def _enter_lock_state(state: AgentState, new: Sleep) -> StepResult:
     """Record and log a new state of the sleep lock. Release the lock if the new state needs none."""
     old = state.lock.state
     if new is old:
@@ -227,7 +242,7 @@ def _enter(state: AgentState, new: Sleep) -> StepResult:
     )
 
 
-def _make_up(state: AgentState, power: PowerRead, clocks: Clocks) -> StepResult:
+def _suspend_if_due(state: AgentState, power: PowerRead, clocks: Clocks) -> StepResult:
     """Suspend the host to make up for a prevented suspend, if that is due and is the agent's job.
 
     It waits while the agent still has to read the time of the next loan. If logind will suspend the host, or
@@ -239,19 +254,19 @@ def _make_up(state: AgentState, power: PowerRead, clocks: Clocks) -> StepResult:
         return StepResult(state)
     why = sleep.NEEDED_BECAUSE[Sleep.LID_CLOSED if power.lid.wants_sleep else Sleep.ON_BATTERY]
     if power.problem:
-        return StepResult(state, (_stays_awake(why, power.problem),))
+        return StepResult(state, (_cannot_suspend_warning(why, power.problem),))
     if sleep.has_to_suspend(power.lid, power.sessions):
-        return _call(state, Suspend(why))
-    return _owes_nothing(state)
+        return _start_call(state, Suspend(why))
+    return _forget_owed_suspend(state)
 
 
-def _owes_nothing(state: AgentState) -> StepResult:
+def _forget_owed_suspend(state: AgentState) -> StepResult:
     """Forget a suspend that the agent had to make up for, and clear its problem in /readyz."""
     if state.lock.owed_since is None:
         return StepResult(state)
     return StepResult(evolve(state, lock=evolve(state.lock, owed_since=None)), (SetProblem("suspend", ""),))
 
 
-def _stays_awake(why: str, problem: str) -> SetProblem:
+def _cannot_suspend_warning(why: str, problem: str) -> SetProblem:
     """Return the warning that the agent cannot suspend the host. `why` says why it should sleep."""
     return SetProblem("suspend", f"the host stays awake although {why}: {problem}", "warning")

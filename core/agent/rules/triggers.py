@@ -41,7 +41,7 @@ def load_limit(state: AgentState) -> float | None:
     return None if node is None else node.load_limit
 
 
-def _unlock(state: AgentState) -> TriggerState | None:
+def _unlock_state(state: AgentState) -> TriggerState | None:
     """Return the state of the trigger `onUnlock`; None if it is off.
 
     The state says whether logind can be followed, and what the sessions show of the owner. A desktop in use
@@ -55,11 +55,12 @@ def _unlock(state: AgentState) -> TriggerState | None:
     node = state.node
     is_in_use = desktop.sign not in {None, Sign.UNKNOWN}
     # Without `awayFor`, a loan may begin under an unlocked desktop. Only the next unlock ends that loan.
-    counts = node is not None and (node.closed or node.away_for is not None)
-    return TriggerState("", desktop.sign, UNLOCKED if is_in_use and counts else "")
+    use_requests_host = node is not None and (node.closed or node.away_for is not None)
+    lasting_reason = UNLOCKED if is_in_use and use_requests_host else ""
+    return TriggerState(problem="", sign=desktop.sign, lasting_reason=lasting_reason)
 
 
-def _load(state: AgentState) -> TriggerState | None:
+def _load_state(state: AgentState) -> TriggerState | None:
     """Return the state of the trigger `onLoad`; None if it is off.
 
     The state says whether the owner's load can be measured, and whether it exceeds the Node's limit. A load
@@ -70,7 +71,7 @@ def _load(state: AgentState) -> TriggerState | None:
         if LOAD not in state.scans.config.triggers:
             return None
         if state.node is None:
-            return TriggerState(None)
+            return TriggerState(problem=None)
         # A heartbeat must not confirm a limit that has not arrived.
         return TriggerState("its Node has no limit; set spec.reclaim.onLoad", sign=None)
     if state.watch.load_problem != "":
@@ -78,12 +79,21 @@ def _load(state: AgentState) -> TriggerState | None:
     usage = state.watch.usage
     sign = usage.sign(limit)
     detail = f"The load of your programs is {load_text(usage.cores, WINDOW, limit)}."
-    return TriggerState("", sign, BUSY if sign is Sign.LOAD else "", detail)
+    lasting_reason = BUSY if sign is Sign.LOAD else ""
+    return TriggerState(problem="", sign=sign, lasting_reason=lasting_reason, detail=detail)
 
 
-_RULES: Final[Mapping[Trigger, Callable[[AgentState], TriggerState | None]]] = {UNLOCK: _unlock, LOAD: _load}
+_RULES: Final[Mapping[Trigger, Callable[[AgentState], TriggerState | None]]] = {
+    UNLOCK: _unlock_state,
+    LOAD: _load_state,
+}
 
 
 def trigger_states(state: AgentState) -> dict[Trigger, TriggerState]:
     """Return the state of each trigger that is on."""
-    return {trigger: found for trigger, rule in _RULES.items() if (found := rule(state)) is not None}
+    states = {}
+    for trigger, state_of_trigger in _RULES.items():
+        trigger_state = state_of_trigger(state)
+        if trigger_state is not None:
+            states[trigger] = trigger_state
+    return states

@@ -29,15 +29,19 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
     an earlier agent may have left a timer.
     """
     timer = state.timer
-    if state.settings.once or (timer is None and not _is_asked(state)):
+    if state.settings.once:
         return StepResult(state)
-    added = state.stop.alarm.at if state.is_stopping else None
-    at = next_alarm(node_with_keep(state, clocks), clocks.now, added)
+    if timer is None and not _node_wants_timer(state):
+        return StepResult(state)
+    suspend_alarm = state.stop.alarm.at if state.is_stopping else None
+    alarm = next_alarm(node_with_keep(state, clocks), clocks.now, suspend_alarm)
     if timer is None:
-        timer = WakeTimer(at=at)
-    elif timer.in_flight or (_is_same(at, timer.at) and clocks.uptime < timer.retry_at):
-        return StepResult(state)
-    return StepResult(evolve(state, timer=evolve(timer, at=at, in_flight=True)), (SetTimer(at),))
+        timer = WakeTimer(at=alarm)
+    else:
+        is_retry_due = clocks.uptime >= timer.retry_at
+        if timer.in_flight or (_is_same_alarm(alarm, timer.at) and not is_retry_due):
+            return StepResult(state)
+    return StepResult(evolve(state, timer=evolve(timer, at=alarm, in_flight=True)), (SetTimer(alarm),))
 
 
 def on_timer_answered(state: AgentState, event: TimerAnswered, clocks: Clocks) -> StepResult:
@@ -71,17 +75,19 @@ def heartbeat_part(state: AgentState) -> Heartbeat:
 
     It does not wait for a `SetTimer` in flight, because no loan depends on the timer.
     """
-    return of_feature(WAKE_UP, works=not timer_problem(state)) if _is_asked(state) else NO_WORDS
+    return of_feature(WAKE_UP, works=not timer_problem(state)) if _node_wants_timer(state) else NO_WORDS
 
 
-def _is_asked(state: AgentState) -> bool:
+def _node_wants_timer(state: AgentState) -> bool:
     node = state.node
     return node is not None and node.wants_timer
 
 
-def _is_same(one: datetime | None, other: datetime | None) -> bool:
+def _is_same_alarm(one: datetime | None, other: datetime | None) -> bool:
     """Whether two alarms are so close that the wake-up timer need not be set again. None is no alarm.
 
     If the host's clock is wrong, each read of the Node gives a slightly different time.
     """
-    return abs(one - other) <= _SAME if one and other else one == other
+    if one is None or other is None:
+        return one == other
+    return abs(one - other) <= _SAME

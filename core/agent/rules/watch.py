@@ -25,21 +25,30 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
     before = state.watch
     state = evolve(state, watch=_with_readings(state, event, clocks))
     triggers = trigger_states(state)
-    signs = {it.sign for it in triggers.values() if it.sign is not None}
-    if event.program_runs:
+    signs = _signs_of_owner(state, triggers, clocks, program_runs=event.program_runs)
+    presence = state.watch.presence.after_check(clocks.uptime, signs)
+    problems = tuple(_problems(state, triggers))
+    actions: list[Action] = []
+    has_reached_logind = event.desktop.problem == "" and before.desktop.problem != ""
+    if needs_sessions(state) and has_reached_logind:
+        actions.append(Log("info", "watching logind for an unlock or a login"))
+    actions += [SetProblem(part, text) for part, text in problems if (part, text) not in before.problems]
+    watch = evolve(state.watch, presence=presence, problems=problems)
+    return StepResult(evolve(state, watch=watch), tuple(actions))
+
+
+def _signs_of_owner(
+    state: AgentState, triggers: Mapping[Trigger, TriggerState], clocks: Clocks, *, program_runs: bool
+) -> set[Sign]:
+    """Return each reason why the owner does not count as away now."""
+    signs = {trigger.sign for trigger in triggers.values() if trigger.sign is not None}
+    if program_runs:
         signs.add(Sign.PROGRAM)
     if why_blind(state) or hangs(state, clocks) or not state.scans.config.armed:
         signs.add(Sign.UNKNOWN)
     if state.is_stopping:
         signs.add(Sign.UNKNOWN)  # no loan may begin on a host that is about to stop
-    presence = state.watch.presence.after_check(clocks.uptime, signs)
-    problems = tuple(_problems(state, triggers))
-    actions: list[Action] = [SetProblem(*it) for it in problems if it not in before.problems]
-    if needs_sessions(state) and event.desktop.problem == "" and before.desktop.problem != "":
-        actions.insert(0, Log("info", "watching logind for an unlock or a login"))
-    return StepResult(
-        evolve(state, watch=evolve(state.watch, presence=presence, problems=problems)), tuple(actions)
-    )
+    return signs
 
 
 def presence_now(state: AgentState, clocks: Clocks) -> Presence:
@@ -98,7 +107,9 @@ def _with_readings(state: AgentState, event: HostChecked, clocks: Clocks) -> Wat
 
 def _problems(state: AgentState, triggers: Mapping[Trigger, TriggerState]) -> Iterator[tuple[str, str]]:
     """Yield the parts of /readyz with their problems. A trigger that is off has none."""
-    if (problem := state.watch.desktop.problem) is not None:
-        yield "logind", problem if needs_sessions(state) else ""
-    yield "load", (triggers[LOAD].problem or "") if LOAD in triggers else ""
+    logind_problem = state.watch.desktop.problem
+    if logind_problem is not None:
+        yield "logind", logind_problem if needs_sessions(state) else ""
+    load_problem = triggers[LOAD].problem if LOAD in triggers else None
+    yield "load", load_problem or ""
     yield "arguments", state.watch.unread_arguments
