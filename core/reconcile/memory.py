@@ -11,14 +11,14 @@ from fivespot.core.api.common import condition
 from fivespot.core.api.machine_status import ScheduledMachineStatus, SpecCheck
 from fivespot.core.decision.actions import Action, Decision, DeletePod, EvictPod, actions_in
 from fivespot.core.decision.cluster_api.ownership import is_ours
-from fivespot.core.decision.cluster_api.spec_check import is_news
+from fivespot.core.decision.cluster_api.spec_check import is_unstored_result
 from fivespot.core.decision.knowledge import Absent, Known, Present, Unknown, value_of
 from fivespot.core.decision.node.drain import DrainHistory, has_to_go
 from fivespot.core.decision.node.stop_work import HEAD_START
 from fivespot.core.decision.observation import BlockedEviction, Failure, Observation, PodView, Unseen
 from fivespot.core.decision.recheck import recheck_at
 from fivespot.core.decision.status.pruned import Pruned
-from fivespot.core.instant import STEERING
+from fivespot.core.instant import MAX_SLEW
 from fivespot.core.reconcile.heartbeat_timer import HeartbeatTimer
 from fivespot.core.reconcile.outcome import Outcome, StepFailed
 
@@ -61,7 +61,7 @@ class Memory:
         return_deadline, late_at: `status.returnDeadline` and `late_at` of the last decision.
         spec_check: the last dry run, until status has it.
         confirmed_at: when this process first found that the stored status was correct.
-        ready_changed_at: the last transition of the Node's condition `Ready`, as seen up to `confirmed_at`.
+        ready_changed_at: the last transition of the Node's condition `Ready` up to `confirmed_at`.
     """
 
     failure: Failure | None = None
@@ -135,7 +135,7 @@ class Memory:
         capi_machine = value_of(obs.capi_machine)
         if capi_machine is not None and is_ours(capi_machine.metadata, obs.machine.metadata, None):
             self.provider_id = capi_machine.provider_id or self.provider_id
-        if self.spec_check is not None and not is_news(self.spec_check, obs.machine):
+        if self.spec_check is not None and not is_unstored_result(self.spec_check, obs.machine):
             self.spec_check = None
         clock_jump = self._clock_jump(now, monotonic, removing=obs.machine.status.shutdown is not None)
         self._update_drain_history(obs.pods, now - clock_jump)
@@ -180,8 +180,10 @@ class Memory:
         if not recording.is_on or self.status_written_at is not None:
             return None
         node = value_of(obs.node)
-        if self.confirmed_at is None and node is not None:
-            self.ready_changed_at = node.ready_changed_at
+        changed_at = node.ready_changed_at if node is not None else None
+        # A stale cache shows a transition from the time of the outage only after its end.
+        if changed_at is not None and (self.confirmed_at is None or changed_at <= self.confirmed_at):
+            self.ready_changed_at = changed_at
         return Unseen(
             since=recording.led_until, until=self.confirmed_at, ready_changed_at=self.ready_changed_at
         )
@@ -264,7 +266,7 @@ class Memory:
         """Return how far the wall clock has jumped since this process first saw the machine's removal.
 
         The decision corrects the removal's deadlines by it, so that setting the clock does not shorten or
-        prolong a drain. A shift below `STEERING`, as from a time server that slews the clock, counts as 0.
+        prolong a drain. A shift below `MAX_SLEW`, as from a time server that slews the clock, counts as 0.
         """
         if not removing:
             self.clock_origin = None
@@ -273,7 +275,7 @@ class Memory:
         origin = now - timedelta(seconds=monotonic)
         self.clock_origin = self.clock_origin or origin
         jump = origin - self.clock_origin
-        return jump if abs(jump) >= STEERING else timedelta()
+        return jump if abs(jump) >= MAX_SLEW else timedelta()
 
     def _with_our_evictions(self, pods: Known[tuple[PodView, ...]]) -> Known[tuple[PodView, ...]]:
         """Return the pods, and mark those that this process has evicted as being deleted.

@@ -13,7 +13,9 @@ from fivespot.core.api.machine_record import MachineRecord, Period, Use
 from fivespot.core.decision.observation import Unseen
 from fivespot.core.decision.record.stretches import SeenNow, stretches_since
 from fivespot.core.decision.record.sums import Stretch, UseAndReason, is_sound, total, with_stretches
+from fivespot.core.reconcile.memory import Memory, Recording
 from fivespot.core.zones import zone
+from tests.model.observations import node, up
 from tests.support.records import ASLEEP, HOUR, LENT, OUT, OWNER
 
 EVENING = datetime(2026, 3, 2, 19, tzinfo=UTC)
@@ -126,6 +128,19 @@ OUTAGES = {
 def test_time_without_a_controller_is_neither_lent_nor_lost(case):
     state, due, now, outage, present, expected = OUTAGES[case]
     assert windows(record(state, due=due), now, outage, present) == expected
+
+
+def test_sleep_during_an_outage_counts_if_a_stale_cache_shows_it_late():
+    memory = Memory()
+
+    def transition_in_outage(seen: float, now: float) -> datetime | None:
+        obs = attrs.evolve(up(), node=node(ready_changed_at=at(seen)))
+        return memory.recall(obs, at(now), now * 3600, Recording(True, at(1))).unseen.ready_changed_at
+
+    assert transition_in_outage(seen=0, now=3) == at(0)
+    memory.found_status_correct(at(3))
+    assert transition_in_outage(seen=2, now=3.01) == at(2)
+    assert transition_in_outage(seen=4, now=4) == at(2), "a later transition was watched"
 
 
 def test_window_follows_the_provider_and_not_the_write():

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from contextlib import aclosing
+from datetime import datetime
 from random import Random
 
 import pytest
@@ -31,13 +32,17 @@ TOLERANCE = 100
 
 
 class Nights:
-    """`counted` has the seconds of the active schedule, and those of them in which each Node took pods."""
+    """`counted` has the seconds of the active schedule, and those of them in which each Node took pods.
+
+    `forgotten` has the seconds of outages that only the leader's memory had when it ended (ADR/0072).
+    """
 
     def __init__(self, here: Lab, deployment: Deployment, chance: Random) -> None:
         self.here, self.deployment, self.chance = here, deployment, chance
         self.counted: Counter[str] = Counter()
         self.is_active = False
         self.longest_outages = 0.0
+        self.forgotten: Counter[str] = Counter()
         for name in DESKS:
             if name.startswith("plain"):
                 node = PlainNode(here, name, own=False)
@@ -92,9 +97,19 @@ class Nights:
         merged = (self.here.machine(name)["metadata"].get("annotations") or {}) | changes
         self.here.edit(name, annotations={key: text for key, text in merged.items() if text is not None})
 
+    def _forget_outage(self, ended_at: datetime, seconds: int) -> None:
+        for name in DESKS:
+            counted_until = self.here.machine(name)["status"]["record"]["countedUntil"]
+            if datetime.fromisoformat(counted_until) < ended_at:
+                self.forgotten[name] += seconds
+
     async def disturb_controllers(self) -> None:
+        outage = None
         while True:
             await asyncio.sleep(self.chance.uniform(300, 900))
+            if outage is not None:
+                self._forget_outage(*outage)
+                outage = None
             what = self.chance.choice((*self.deployment.faults, "outage"))
             if what != "outage":
                 await self.deployment.faults[what](None)
@@ -105,6 +120,7 @@ class Nights:
                 await asyncio.sleep(lasts)
             finally:
                 rule.remove()
+            outage = (self.here.clock.now(), round(lasts))
 
 
 async def nights(clock: VirtualClock, seed: int) -> None:
@@ -122,7 +138,8 @@ async def nights(clock: VirtualClock, seed: int) -> None:
             found = history(here, name)
             sums, told = total(found.months), f"seed {seed}, {name}: {it.counted}, {found.windows}"
             unseen = sums.unknown + sums.unwatched
-            assert -TOLERANCE <= it.counted[name] - sums.lent <= unseen + TOLERANCE, told
+            slack = TOLERANCE + it.forgotten[name]
+            assert -slack <= it.counted[name] - sums.lent <= unseen + slack, told
             assert -TOLERANCE <= it.counted["offered"] - sums.offered <= sums.unwatched + TOLERANCE, told
             assert unseen <= it.longest_outages + TOLERANCE, told
             for window in found.windows:
