@@ -7,6 +7,7 @@ served kind is cached until a 404 for it (`forget`). A missing kind is looked up
 import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any, NamedTuple
+from weakref import WeakValueDictionary
 
 import attrs
 
@@ -51,7 +52,8 @@ class Resolver:
         self._monotonic = monotonic
         self._known: dict[_Lookup, _CacheEntry] = {}
         # At the start, many machines need the same kind at once. With a lock, only one asks the server.
-        self._asking: dict[_Lookup, asyncio.Lock] = {}
+        # A lock lasts only while it is in use.
+        self._locks: WeakValueDictionary[_Lookup, asyncio.Lock] = WeakValueDictionary()
 
     async def resolve(
         self, group: str, kind: str, version: str | None = None, *, urgent: bool = False
@@ -65,7 +67,8 @@ class Resolver:
             ApiError: the request failed. The kind may or may not exist.
         """
         lookup = _Lookup(group, kind, version)
-        async with self._asking.setdefault(lookup, asyncio.Lock()):
+        lock = self._locks.setdefault(lookup, asyncio.Lock())
+        async with lock:
             entry = self._known.get(lookup)
             if entry is None or entry.is_stale(self._monotonic(), urgent=urgent):
                 entry = self._cache(lookup, await self._find(group, kind, version))
@@ -91,10 +94,9 @@ class Resolver:
         return entry
 
     def _prune(self) -> None:
-        """Drop expired cache entries and unused locks: users' objects may name countless missing kinds."""
+        """Drop expired cache entries: users' objects may name countless missing kinds."""
         now = self._monotonic()
         self._known = {lookup: entry for lookup, entry in self._known.items() if now < entry.expires_at}
-        self._asking = {lookup: lock for lookup, lock in self._asking.items() if lock.locked()}
 
     async def _find(self, group: str, kind: str, version: str | None) -> Resource | None:
         """Look up a kind by discovery: in `version` first, then in the group's other versions.

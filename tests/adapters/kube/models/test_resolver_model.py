@@ -235,7 +235,7 @@ class Discovery(RuleBasedStateMachine):
         self.now += NEGATIVE
         self.runner.run(self.all_of([("a.example.com", "Nothing", None)]))
         assert len(self.resolver._known) <= len(self.known) + 1
-        assert len(self.resolver._asking) <= len(self.known) + 1
+        assert len(self.resolver._locks) <= len(self.known) + 1
 
     @invariant()
     def what_is_remembered_costs_nothing(self) -> None:
@@ -266,3 +266,15 @@ def test_missing_kind_is_remembered_for_thirty_seconds() -> None:
             assert server.asked.total() == asked
 
     asyncio.run(scenario())
+
+
+def test_failed_lookups_leave_no_locks() -> None:
+    resolver = Resolver(Server(failing="all").read, lambda: 0.0)
+
+    async def scenario() -> None:
+        for number in range(3):
+            with pytest.raises(Unavailable):
+                await resolver.resolve("a.example.com", f"Kind{number}")
+
+    asyncio.run(scenario())
+    assert not resolver._locks
