@@ -5,7 +5,7 @@ import time
 from datetime import UTC, datetime, timedelta
 from typing import Any, Final
 
-from fivespot.core.instant import STEERING
+from fivespot.core.instant import MAX_SLEW
 from fivespot.core.ports import Clock
 
 SLICE: Final = 60.0
@@ -77,7 +77,7 @@ class ClockRollback:
         while True:
             if self._latest_origin is not None:
                 _, origin = self._now_and_origin()
-                if self._latest_origin - origin >= STEERING:
+                if self._latest_origin - origin >= MAX_SLEW:
                     self._latest_origin = origin
                     return
             await self._clock.sleep_until(self._clock.monotonic() + SLICE)

@@ -99,7 +99,7 @@ def parse_instant(text: str) -> datetime:
         raise ValueError("the instant is outside years 1 to 9999") from error
 
 
-STEERING: Final = timedelta(seconds=1)
+MAX_SLEW: Final = timedelta(seconds=1)
 """A smaller shift of the wall clock counts as slewing by a time server, and not as setting the clock.
 
 Slewing by this much takes half an hour.

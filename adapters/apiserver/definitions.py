@@ -22,7 +22,7 @@ def defined(world: ApiWorld, target: ApiTarget, crd: Object) -> None:
     world.store.put(CRD.label, target.key, {**crd, "status": status})
 
 
-def redefined(world: ApiWorld, crd: Object) -> None:
+def serve_changed_crd(world: ApiWorld, crd: Object) -> None:
     """Serve a changed CRD. The watches of its kind end, as on the real server, which rebuilds the handler."""
     world.kinds.serve(crd)
     world.unserved(kind_of(crd).label)

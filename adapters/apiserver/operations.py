@@ -202,7 +202,7 @@ def _refuse_unknown_fields(target: ApiTarget, content: Content, body: Object) ->
     """With `fieldValidation=Strict`, refuse a body that has unknown fields."""
     if content.query.get("fieldValidation") != "Strict":
         return
-    if fields := schemas.unknown(target.kind, target.version, body):
+    if fields := schemas.unknown_fields(target.kind, target.version, body):
         kind = target.kind.kind
         problems = ", ".join(f'unknown field "{field}"' for field in fields)
         raise bad_request(

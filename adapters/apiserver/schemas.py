@@ -35,7 +35,7 @@ _SIZES: tuple[tuple[str, _Holds, str], ...] = (
 _SYSTEM = ("apiVersion", "kind", "metadata")
 
 
-def shaped(kind: ApiKind, version: str, item: Object) -> Object:
+def pruned_and_defaulted(kind: ApiKind, version: str, item: Object) -> Object:
     """Return the object with its defaults and without the fields that the schema does not know."""
     if (schema := kind.schemas.get(version)) is None:
         return item
@@ -47,7 +47,7 @@ def _without_system_fields(item: Object) -> Object:
     return {key: value for key, value in item.items() if key not in _SYSTEM}
 
 
-def unknown(kind: ApiKind, version: str, item: Object) -> list[str]:
+def unknown_fields(kind: ApiKind, version: str, item: Object) -> list[str]:
     """Return the paths of the fields that the schema does not know."""
     if (schema := kind.schemas.get(version)) is None:
         return []
@@ -161,7 +161,7 @@ def _has_right_type(schema: Object, value: Any) -> bool:
 
 def _type_violation(schema: Object, value: Any, path: str) -> Cause:
     wanted = "integer,string" if schema.get("x-kubernetes-int-or-string") else schema["type"]
-    actual = next((name for name, types in _TYPES.items() if isinstance(value, types)), "null")
+    actual = next((name for name, types in _TYPES.items() if type(value) in types), "null")
     rule = f'{path} in body must be of type {wanted}: "{actual}"'
     return "FieldValueTypeInvalid", path, f'Invalid value: "{actual}": {rule}'
 

@@ -35,7 +35,7 @@ def change(world: ApiWorld, target: ApiTarget, old: Object, item: Object) -> Obj
     else:
         stored = world.store.put(kind.label, target.key, new)
     if kind is CRD and new["spec"] != old["spec"]:
-        definitions.redefined(world, stored)
+        definitions.serve_changed_crd(world, stored)
     settle(world)
     return stored
 

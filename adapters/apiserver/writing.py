@@ -86,7 +86,7 @@ def _decoded_for_path(target: ApiTarget, body: Object) -> Object:
     validation.check_decodable(kind, item)
     if kind.label == "secrets":
         item = validation.stored_secret(item)
-    return schemas.shaped(kind, target.version, _with_namespace(target, item))
+    return schemas.pruned_and_defaulted(kind, target.version, _with_namespace(target, item))
 
 
 def _with_type_meta(target: ApiTarget, body: Object) -> Object:

@@ -23,7 +23,7 @@ from fivespot.core.errors import FivespotError, InvalidSpec
 from fivespot.core.text import one_line
 from fivespot.core.tools.calendar.dialects import instant_meant, whole_minutes
 from fivespot.core.tools.calendar.events import CalendarEvent
-from fivespot.core.tools.calendar.intervals import span
+from fivespot.core.tools.calendar.intervals import interval_of_days
 from fivespot.core.tools.calendar.margins import Margins
 
 _PACKAGES: Final = ("icalendar", "recurring-ical-events")
@@ -143,7 +143,7 @@ def event_file(
         raise InvalidSpec("FILE", str(path), f"it cannot be read as iCalendar: {error}") from error
     if not calendars:
         raise InvalidSpec("FILE", str(path), "it has no VCALENDAR")
-    range_start, range_end = span(first, last, zone)
+    range_start, range_end = interval_of_days(first, last, zone)
     occurrences = [
         occurrence for occurrence in occurrences if _touches(occurrence.event, range_start, range_end)
     ]
@@ -200,7 +200,7 @@ def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> _Occurrence:
     else:
         # Some programs write the same date for the start and the end of one day.
         last_day = max(parsed.start, parsed.end - _DAY)
-        exact = span(parsed.start, last_day, zone)
+        exact = interval_of_days(parsed.start, last_day, zone)
         start, end = exact
     status = str(parsed.get("STATUS", "")).upper()
     return _Occurrence(

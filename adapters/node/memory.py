@@ -78,13 +78,13 @@ class MemoryLimits:
     def is_outdated(self) -> bool:
         """Whether the pods' limits must be set again: memory use has moved, or a group exceeds its limit.
 
-        The service polls this, because it costs a fraction of a call of `hold`.
+        The service polls this, because it costs a fraction of a call of `enforce`.
         """
         return bool(self._exceeded) or any(
             memory.has_moved(room, self._room(group, room.size)) for group, room in self._rooms.items()
         )
 
-    def hold(self) -> Values:
+    def enforce(self) -> Values:
         """Limit the pods to the memory that the rest of the host leaves now, and return the changed values.
 
         In a shortage, single pods get lower limits, and the agent gets a report. On a host with swap, this
@@ -142,7 +142,7 @@ class MemoryLimits:
         lifting a ban must not wait for that.
         """
         try:
-            bans = self._bans.hold(banned)
+            bans = self._bans.enforce(banned)
         finally:
             limits = self._apply_limits(wanted)
         return {**bans, **limits}
@@ -170,7 +170,7 @@ class MemoryLimits:
             room, usage, freeable_bytes, own.uids, last_shortage, now
         )
         self._recent[group] = self._recent[group].after(usage, now)
-        self.pause = min(self.pause, memory.pause(room, usage))
+        self.pause = min(self.pause, memory.seconds_to_next_reading(room, usage))
         limits = {self._limit_setting(group_by_uid[uid]): limit for uid, limit in limit_by_uid.items()}
         limits[self._limit_setting(group)] = memory.pods_limit(room, usage, current, self._recent[group].peak)
         return limits, memory.bans_swap(room, usage)

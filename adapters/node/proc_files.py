@@ -15,7 +15,7 @@ from typing import Final
 
 import attrs
 
-from fivespot.adapters.node.workers import Hangs, guarded, waiting
+from fivespot.adapters.node.workers import Hangs, count_reads_in_flight, guarded
 from fivespot.core.agent.matching.proc_stat import Stat, parse_stat
 
 MAX_CMDLINE: Final = 256 * 1024
@@ -115,7 +115,7 @@ class ProcessFiles:
         processes are given up first, then those that already ran when LIMIT_OLD was reached. The last threads
         stay free for programs that the owner starts now.
         """
-        waiting_reads = waiting()
+        waiting_reads = count_reads_in_flight()
         if waiting_reads < LIMIT_OLD:
             _OLD_PIDS.pop(self.root, None)
         elif self.pid in self._old_pids():

@@ -34,7 +34,7 @@ class SwapBans:
         self._next_search_at = 0.0
         self._samples: list[Setting] = []
 
-    def hold(self, banned: Mapping[str, Party]) -> Values:
+    def enforce(self, banned: Mapping[str, Party]) -> Values:
         """Keep these groups out of swap, restore the others, and return the changes.
 
         The kernel then drops page cache instead of swapping their programs. `banned` says of each cgroup

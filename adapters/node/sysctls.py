@@ -32,7 +32,7 @@ class Sysctls:
         self._values_before_kubelet: Values = {}
         self._kubelet_stat_path = ""
 
-    def hold(self) -> Values:
+    def enforce(self) -> Values:
         """Restore the sysctls that a kubelet has set if it has gone, and return the written values.
 
         The service calls this periodically, which also records the original values. Raise FivespotError if

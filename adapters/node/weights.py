@@ -78,7 +78,7 @@ class Weights:
                     files[Setting(party, group, name)] = self._folder(controller, group) / name
         return files
 
-    def hold(self) -> Values:
+    def enforce(self) -> Values:
         """Give the pods' cgroups a low weight and the owner's a high one, and return the changed values.
 
         The owner's weight is raised only while a pod runs. The service calls this periodically, because

@@ -123,7 +123,7 @@ def call(function: Callable[[], T]) -> T:
     return function() if is_in_worker else Job(function).result()
 
 
-def waiting() -> int:
+def count_reads_in_flight() -> int:
     """Return how many reads of /proc run or hang now. Callers limit it, since each takes a thread."""
     return len(_READS)
 

@@ -100,9 +100,9 @@ def command(
                 _apply_memory_limits(limits, telemetry)
             if is_round_due:
                 next_round_at = time.monotonic() + _INTERVAL
-                if _apply_part("weights", weights.hold, telemetry):
+                if _apply_part("weights", weights.enforce, telemetry):
                     _report_missing_group(state_dir, pods_cgroup, telemetry)
-                _apply_part("sysctls", sysctls.hold, telemetry)
+                _apply_part("sysctls", sysctls.enforce, telemetry)
             pause_seconds = min(limits.pause, next_round_at - time.monotonic())
             should_stop = _wait_for_stop_signal(pause_seconds)
         restore_sysctls = functools.partial(sysctls.restore, pods_run=weights.pods_run())
@@ -120,7 +120,7 @@ def _wait_for_stop_signal(seconds: float) -> bool:
 def _apply_memory_limits(limits: MemoryLimits, telemetry: Telemetry) -> None:
     """Set the pods' memory limits, and log if the report of a shortage changes."""
     previous_report = limits.words
-    _apply_part("memory", limits.hold, telemetry)
+    _apply_part("memory", limits.enforce, telemetry)
     if limits.words != previous_report:
         telemetry.log("info", f"memory: {limits.words or 'enough for the pods'}")
 
@@ -128,7 +128,7 @@ def _apply_memory_limits(limits: MemoryLimits, telemetry: Telemetry) -> None:
 def _apply_part(part: str, hold: Callable[[], Values], telemetry: Telemetry) -> bool:
     """Apply one part of `ownerFirst` (memory, weights or sysctls), and return whether that has worked.
 
-    `hold` writes the settings, and returns those that it has changed. They are logged. A FivespotError is
+    `enforce` writes the settings, and returns those that it has changed. They are logged. A FivespotError is
     logged once and not raised, so that the other parts go on.
     """
     try:

@@ -145,7 +145,7 @@ def _as_json(reclaim: ReclaimedMachine, state: str) -> dict[str, object]:
 def _until(reclaim: ReclaimedMachine) -> str:
     """Return the text of the column UNTIL: the events and times that end the reclaim."""
     ends = (
-        reclaim.owner_event,
+        reclaim.owner_condition_text,
         format_instant(reclaim.until) if reclaim.until else "",
         "next window" if reclaim.next_window else "",
     )

@@ -69,7 +69,7 @@ class Actions:
         await self._gateway.merge_patch(MACHINES, *key, patch)
         return f"{name} is released: its schedule decides again"
 
-    async def switch(self, key: Key) -> str:
+    async def toggle_kill_switch(self, key: Key) -> str:
         """Toggle the kill switch of the machine `key` (namespace, name); return a message for the user."""
         _, name = key
         machine = await self._gateway.get(MACHINES, *key)

@@ -63,7 +63,7 @@ class Screen:
         self._action_by_key: dict[bytes, Callable[[Key], Awaitable[str]]] = {
             b"j": self.actions.start_program,
             b"r": self.actions.release,
-            b"k": self.actions.switch,
+            b"k": self.actions.toggle_kill_switch,
             b"b": self.actions.break_provider,
         }
 
@@ -85,7 +85,7 @@ class Screen:
 
     def report(self, text: str) -> None:
         """Add a line below the table."""
-        self._view.told.append(f"{self._clock.now():%H:%M}  {text}")
+        self._view.recent_events.append(f"{self._clock.now():%H:%M}  {text}")
 
     def _on_store_change(self, change: Revision) -> None:
         """If the changed object is an Event, show it below the table."""

@@ -69,7 +69,7 @@ class View:
         timezones: the time zone of each machine, by `namespace/name`. It is used if the machine's provider
             publishes none, as a composite does.
         selected: the position of the selected machine.
-        told: the lines below the table: the last Events, and the results of key presses.
+        recent_events: the lines below the table: the last Events, and the results of key presses.
         speed: how much faster than real time the clock runs; 0 while it is paused.
     """
 
@@ -78,7 +78,7 @@ class View:
     speed: float
     timezones: Mapping[str, str]
     selected: int = 0
-    told: deque[str] = attrs.field(factory=lambda: deque(maxlen=_MAX_EVENT_ROWS))
+    recent_events: deque[str] = attrs.field(factory=lambda: deque(maxlen=_MAX_EVENT_ROWS))
 
     def machines(self) -> list[tuple[Key, Object]]:
         """Return the machines in the order of the table."""
@@ -108,7 +108,7 @@ class View:
         clock_text = f"{now:%a} {format_instant(now.replace(microsecond=0))}"
         rows = machines[first : first + machine_rows]
         visible = f"; rows {first + 1}-{first + len(rows)}" if len(rows) < len(machines) else ""
-        event_lines = [*[""] * event_rows, *self.told][-event_rows:]
+        event_lines = [*[""] * event_rows, *self.recent_events][-event_rows:]
         return Group(
             Text.assemble(("5-Spot sandbox  ", "bold"), (clock_text, "bold cyan"), f"  {rate}"),
             _Shortened(_summary_line(machines, visible)),

@@ -18,7 +18,11 @@ GROUP_PATTERN: Final = r"[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-
 """Groups with a dot. The others are built in, and no machine may create Deployments or Secrets."""
 _GROUP: Final = re.compile(GROUP_PATTERN)
 _MAX_GROUP_LENGTH: Final = 253
-_GUARDED: Final = ("rbac.authorization.k8s.io", "authentication.k8s.io", "admissionregistration.k8s.io")
+_FORBIDDEN_GROUPS: Final = (
+    "rbac.authorization.k8s.io",
+    "authentication.k8s.io",
+    "admissionregistration.k8s.io",
+)
 """Groups that are never allowed: a user who can create their objects can take over the cluster."""
 
 
@@ -31,7 +35,7 @@ def _validate_groups(_instance: object, field: "attrs.Attribute[Any]", value: tu
             raise InvalidSpec(
                 field.name, group, "write an API group with a dot, such as infrastructure.cluster.x-k8s.io"
             )
-        if group in _GUARDED:
+        if group in _FORBIDDEN_GROUPS:
             raise InvalidSpec(
                 field.name, group, "objects of this group give rights away; no machine is made of them"
             )

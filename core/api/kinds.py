@@ -75,7 +75,7 @@ def _object_schema(model: type, allowed: AllowedGroups | None) -> Schema:
 _AGE: Final = PrinterColumn(name="Age", path=".metadata.creationTimestamp", type="date")
 
 
-def _provider(name: str, plural: str, short: str, spec: type, *extra_columns: PrinterColumn) -> Kind:
+def _provider_kind(name: str, plural: str, short: str, spec: type, *extra_columns: PrinterColumn) -> Kind:
     """Return the Kind of a provider. `extra_columns` come between Active and NextTransition."""
     return Kind(
         group=PROVIDER_GROUP,
@@ -120,7 +120,7 @@ SCHEDULED_MACHINE: Final = Kind(
         PrinterColumn(name="AsWanted", path='.status.conditions[?(@.type=="AsWanted")].status'),
     ),
 )
-TIME_BASED: Final = _provider(
+TIME_BASED: Final = _provider_kind(
     "TimeBasedSpotSchedule",
     "timebasedspotschedules",
     "tbss",
@@ -128,14 +128,14 @@ TIME_BASED: Final = _provider(
     _ENABLED,
     _TIMEZONE,
 )
-CAPITAL_MARKETS: Final = _provider(
+CAPITAL_MARKETS: Final = _provider_kind(
     "CapitalMarketsSchedule", "capitalmarketsschedules", "cms", CapitalMarketsSpec, _TIMEZONE
 )
-MANUAL: Final = _provider("ManualSpotSchedule", "manualspotschedules", "mss", providers.ManualSpec)
-COMPOSITE: Final = _provider(
+MANUAL: Final = _provider_kind("ManualSpotSchedule", "manualspotschedules", "mss", providers.ManualSpec)
+COMPOSITE: Final = _provider_kind(
     "CompositeSpotSchedule", "compositespotschedules", "css", providers.CompositeSpec
 )
-PROMETHEUS: Final = _provider(
+PROMETHEUS: Final = _provider_kind(
     "PrometheusSpotSchedule", "prometheusspotschedules", "pss", providers.PrometheusSpec
 )
 

@@ -155,6 +155,6 @@ class ReconcileContext(ABC):
         return node if isinstance(node, Unknown) and node.reason in CHILD_OUT_OF_REACH else None
 
     @property
-    def mark(self) -> str:
+    def machine_key(self) -> str:
         """The machine's `namespace/name`, which marks a cordon or a claim on a Node as ours."""
         return self.machine.metadata.key

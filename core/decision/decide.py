@@ -77,7 +77,7 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
     if plan.confirm:
         return Decision(status=context.status, confirm=plan.confirm)
     plan = _with_named_pods_ended(context, plan)
-    if not plan.clear and way.tends_node(context):
+    if not plan.nothing_exists and way.tends_node(context):
         # Taint the Node before the deletions, or the scheduler would bind the new pods to it again.
         plan = with_pods_ended(context, with_upkeep(context, plan))
     return _with_hold_copied(context, _to_decision(way, context, plan))
@@ -172,7 +172,9 @@ def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decisi
         return Decision(status=context.status, intent=False, groups=plan.groups, wake_at=wake_at)
     findings = way.findings_of(context, plan)
     reported = report(context, plan, findings)
-    is_about_to_vanish = plan.clear and context.machine.metadata.deleting and context.obs.failure is None
+    is_about_to_vanish = (
+        plan.nothing_exists and context.machine.metadata.deleting and context.obs.failure is None
+    )
     needs_last_status = is_about_to_vanish and _last_status_matters(context, reported)
     skips_write = is_about_to_vanish and not needs_last_status
     status = context.status if skips_write else reported.status

@@ -237,7 +237,7 @@ class Unseen(NamedTuple):
     Attributes:
         since: when the previous leader last renewed its Lease; None if that is unknown.
         until: when this process first found that the stored status was still correct; None if it has not.
-        ready_changed_at: the last transition of the Node's condition `Ready`, as seen at `until`.
+        ready_changed_at: the last transition of the Node's condition `Ready` up to `until`.
     """
 
     since: datetime | None
@@ -251,10 +251,10 @@ class Nodes(Protocol):
     def named(self, name: str) -> Known[NodeView]:
         """Return the Node of this name."""
 
-    def matching(self, *tokens: str) -> list[NodeView]:
+    def matching(self, *lookup_keys: str) -> list[NodeView]:
         """Return the Nodes that have one of these lookup keys.
 
-        A token is a provider id, or a machine's `namespace/name` or `/name`, as a Node's labels or
+        A key is a provider id, or a machine's `namespace/name` or `/name`, as a Node's labels or
         annotations name it.
         """
 
@@ -536,12 +536,12 @@ def names_of(machine: Metadata) -> tuple[str, str]:
     return f"{machine.namespace}/{machine.name}", f"/{machine.name}"
 
 
-def tokens_of(node: NodeView) -> list[str]:
+def lookup_keys_of(node: NodeView) -> list[str]:
     """Return the keys, other than its name, that index a Node: its provider id, and the machine it names.
 
     The controller uses them to find a machine's Node, and to requeue the machine when that Node changes.
     """
-    return [token for token in (node.provider_id, machine_named_by(node)) if token]
+    return [key for key in (node.provider_id, machine_named_by(node)) if key]
 
 
 def last_node_name(machine: MachineView) -> str:

@@ -78,7 +78,8 @@ class Plan:
         message: one sentence: the state of the machine, or what it waits for.
         remedy: the end of the message: how a user can end the wait. It is also shown if a step fails.
         if_stalled: what a user can do if this wait lasts too long (`status/progress.py`); empty if no wait.
-        clear: whether to clear references, Node, provider id and taints, because nothing exists.
+        nothing_exists: whether nothing is left of the machine. Status then drops its references, Node,
+            provider id and taints.
         shutdown, reclaim, provisioning, last_node, node_ref: the new values of these parts of status.
         machine_ready: the MachineReady condition; None for False with this plan's reason and message.
         node_removed: the NodeRemoved condition; None for no condition.
@@ -100,7 +101,7 @@ class Plan:
     if_stalled: str = ""
     groups: tuple[Group, ...] = ()
     events: tuple[Event, ...] = ()
-    clear: bool = False
+    nothing_exists: bool = False
     shutdown: Shutdown | None = None
     reclaim: Reclaim | None = None
     provisioning: Provisioning | None = None

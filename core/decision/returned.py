@@ -50,7 +50,7 @@ def _hold_message(context: ReconcileContext, record: Reclaim) -> str:
         meta.namespace, meta.name, stored.observed_at if stored else None
     )
     return reclaim_held(
-        record.reason, release_command, ends=ends_of_hold(context.machine, record.reason).by_owner
+        record.reason, release_command, ends=ends_of_hold(context.machine, record.reason).ends_clause
     )
 
 

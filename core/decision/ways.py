@@ -25,7 +25,7 @@ class Way(Generic[C]):
 
     Attributes:
         has_objects: whether a machine has a Cluster and the three objects of `Role`, which must be watched.
-        tokens_for: returns the lookup keys, such as names and provider ids, of the Nodes whose changes
+        node_lookup_keys: returns the lookup keys, such as names and provider ids, of the Nodes whose changes
             concern a machine.
         find_nodes: returns `node` and `last_node` of the observation.
         recorded_node: returns the Node of a machine, as far as it is known without Cluster API's objects.
@@ -36,11 +36,11 @@ class Way(Generic[C]):
         tends_node: returns whether the machine may do the upkeep of its Node now.
         findings_of: returns what the status report needs beside the plan.
         node_to_stop: returns the Node whose pods must be stopped at once, if any.
-        needs_proof: returns whether `node_to_stop` depends on a live read of the Machine.
+        needs_live_machine_read: returns whether `node_to_stop` depends on a live read of the Machine.
     """
 
     has_objects: bool
-    tokens_for: Callable[[MachineView, CapiMachineView | None, str], set[str]]
+    node_lookup_keys: Callable[[MachineView, CapiMachineView | None, str], set[str]]
     find_nodes: Callable[
         [MachineView, CapiMachineView | None, Nodes, str], tuple[Known[NodeView], Known[NodeView]]
     ]
@@ -53,12 +53,12 @@ class Way(Generic[C]):
     tends_node: Callable[[C], bool]
     findings_of: Callable[[C, Plan], Findings]
     node_to_stop: Callable[[C], NodeView | None]
-    needs_proof: Callable[[C], bool]
+    needs_live_machine_read: Callable[[C], bool]
 
 
 CLUSTER_API: Final = Way(
     has_objects=True,
-    tokens_for=nodes.tokens_for,
+    node_lookup_keys=nodes.node_lookup_keys,
     find_nodes=nodes.find_nodes,
     recorded_node=nodes.recorded_node,
     shows_loan=lambda _machine, _node: False,
@@ -69,11 +69,11 @@ CLUSTER_API: Final = Way(
     tends_node=lend.tends_node,
     findings_of=findings.findings_of,
     node_to_stop=lend.node_to_stop,
-    needs_proof=lend.needs_proof,
+    needs_live_machine_read=lend.needs_live_machine_read,
 )
 PLAIN_NODE: Final = Way(
     has_objects=False,
-    tokens_for=lambda machine, _capi, _provider_id: {machine.intent.node_name},
+    node_lookup_keys=lambda machine, _capi, _provider_id: {machine.intent.node_name},
     find_nodes=lambda machine, _capi, known, _provider_id: plain_context.find_nodes(machine, known),
     recorded_node=plain_context.recorded_node,
     shows_loan=plain_context.shows_loan,
@@ -84,7 +84,7 @@ PLAIN_NODE: Final = Way(
     tends_node=plain_lend.tends_node,
     findings_of=plain_lend.findings_of,
     node_to_stop=plain_lend.node_to_stop,
-    needs_proof=lambda _: False,
+    needs_live_machine_read=lambda _: False,
 )
 
 

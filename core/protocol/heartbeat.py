@@ -56,7 +56,7 @@ class Heartbeat:
 
     def __or__(self, other: "Heartbeat") -> "Heartbeat":
         """Merge two partial heartbeats. Each rule of the agent fills only the fields that it reports."""
-        if other is NO_WORDS:
+        if other is EMPTY_HEARTBEAT:
             return self
         return Heartbeat(
             digest=self.digest or other.digest,
@@ -113,7 +113,7 @@ class Heartbeat:
         return feature.word if works else f"no-{feature.word}"
 
 
-NO_WORDS: Final = Heartbeat()
+EMPTY_HEARTBEAT: Final = Heartbeat()
 
 
 @functools.cache

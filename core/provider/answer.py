@@ -77,8 +77,8 @@ class Shared:
 
     Attributes:
         nestings: the Nesting of each provider, by its label.
-        predictions: the cached predictions, by the provider's label, the instant, `Forecast.back` and
-            `Forecast.sure`.
+        predictions: the cached predictions, by the provider's label, the instant, `Forecast.searches_past`
+            and `Forecast.only_announced`.
         now: the present time of the forecasts that have filled `predictions`.
     """
 
@@ -122,7 +122,7 @@ class Outlook(Protocol):
     """The part of a Forecast that `Logic.predict` may use. `back` is true if it searches the past."""
 
     members: Members
-    back: bool
+    searches_past: bool
 
     def predict(self, reference: ScheduleReference, at: datetime) -> Prediction:
         """Return the referenced provider's answer at `at`, which a composite needs for its own."""
@@ -153,7 +153,7 @@ class Logic(Protocol):
         """
 
 
-class Unaided(ABC):
+class StandaloneLogic(ABC):
     """Base class of a Logic that needs neither other providers nor a query."""
 
     references: tuple[ScheduleReference, ...] = ()
@@ -172,7 +172,7 @@ class Unaided(ABC):
         answer = self.answer(at, Inputs(members=forecast.members))
         return Prediction(
             active=answer.active,
-            edge=None if forecast.back else answer.wake_at,
+            edge=None if forecast.searches_past else answer.wake_at,
             abstains=answer.reason == reasons.EXPIRED,
         )
 

@@ -102,7 +102,9 @@ class Composite:
         causes = ", ".join(messages.answer(member.name, bool(member.active)) for member in outcome.deciding)
         next_transition = Forecast(members, now).change(self, outcome.active)
         lasts_until = (
-            Forecast(members, now, sure=True).active_until(self, next_transition) if outcome.active else None
+            Forecast(members, now, only_announced=True).active_until(self, next_transition)
+            if outcome.active
+            else None
         )
         return LogicAnswer(
             active=outcome.active,
@@ -125,7 +127,7 @@ class Composite:
         lasts_for_ever = not finite_edges or (outcome.each_suffices and None in edges)
         if lasts_for_ever:
             return Prediction(active=outcome.active, abstains=outcome.abstains)
-        furthest, nearest = (min, max) if forecast.back else (max, min)
+        furthest, nearest = (min, max) if forecast.searches_past else (max, min)
         edge = furthest(finite_edges) if outcome.each_suffices else nearest(finite_edges)
         return Prediction(active=outcome.active, edge=edge, abstains=outcome.abstains)
 

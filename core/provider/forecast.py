@@ -30,15 +30,15 @@ class Forecast:
     """A search for the first change of an answer after `now`, or the last one before it.
 
     Attributes:
-        back: True to search the last change before `now`.
-        sure: True if an answer without an announced end, such as that of a query, counts as unknown. Else it
-            counts as lasting.
+        searches_past: True to search the last change before `now`.
+        only_announced: True if an answer without an announced end, such as that of a query, counts as
+            unknown. Else it counts as lasting.
     """
 
     members: Members
     now: datetime
-    back: bool = False
-    sure: bool = False
+    searches_past: bool = False
+    only_announced: bool = False
 
     def __attrs_post_init__(self) -> None:
         """Empty the namespace's cache of predictions if forecasts for another present time have filled it."""
@@ -63,8 +63,8 @@ class Forecast:
                 instants_left -= 1
                 if instants_left == 0:
                     return None
-                at = prediction.edge - _SECOND if self.back else prediction.edge
-            changes_at = at + _SECOND if self.back else at
+                at = prediction.edge - _SECOND if self.searches_past else prediction.edge
+            changes_at = at + _SECOND if self.searches_past else at
         except OverflowError:
             return None
         is_opposite = prediction is not None and prediction.active is (not active)
@@ -105,7 +105,7 @@ class Forecast:
         It is computed from the provider's spec if possible, else from its published status. It is unknown if
         the references form a cycle or are nested too deeply.
         """
-        key = (reference.label, at, self.back, self.sure)
+        key = (reference.label, at, self.searches_past, self.only_announced)
         cache = self.members.shared.predictions
         if key not in cache:
             # Else the recursion would not end, or would overflow the stack.
@@ -124,11 +124,11 @@ class Forecast:
         verdict = verdict_of(self.members.seen(reference), reference)
         if verdict.active is None:
             return Prediction(active=None)
-        if self.sure and (verdict.next_transition is None or verdict.active_until is not None):
+        if self.only_announced and (verdict.next_transition is None or verdict.active_until is not None):
             if verdict.active_until is not None and at < verdict.active_until:
                 return Prediction(active=True, edge=verdict.active_until)
             return Prediction(active=None)
-        if self.back:
+        if self.searches_past:
             return _predict_past(at, verdict.last_transition, active=verdict.active)
         return _predict_future(at, verdict.next_transition, active=verdict.active)
 

@@ -10,13 +10,13 @@ from fivespot.core.api import reasons
 from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.providers import ManualSpec, Then
 from fivespot.core.instant import NO_END, format_instant, later
-from fivespot.core.provider.answer import Inputs, LogicAnswer, Outlook, Prediction, Unaided
+from fivespot.core.provider.answer import Inputs, LogicAnswer, Outlook, Prediction, StandaloneLogic
 
 _THEN: Final = {Then.ACTIVE: True, Then.INACTIVE: False, Then.ABSTAIN: None}
 
 
 @attrs.frozen
-class Manual(Unaided):
+class Manual(StandaloneLogic):
     """The logic of a ManualSpotSchedule. `until` is the first whole second at which `then` applies."""
 
     active: bool
@@ -40,7 +40,7 @@ class Manual(Unaided):
         """
         prediction = super().predict(at, forecast)
         has_ended = self.until is not None and at >= self.until
-        if prediction is not None and forecast.back and has_ended:
+        if prediction is not None and forecast.searches_past and has_ended:
             return attrs.evolve(prediction, edge=self.until)
         return prediction
 

@@ -8,12 +8,12 @@ import attrs
 
 from fivespot.core.api import reasons
 from fivespot.core.instant import NO_END, format_instant
-from fivespot.core.provider.answer import Inputs, LogicAnswer, Outlook, Prediction, Unaided
+from fivespot.core.provider.answer import Inputs, LogicAnswer, Outlook, Prediction, StandaloneLogic
 from fivespot.core.schedule import CAPITAL_MARKETS, TIME_BASED, Schedule, compile_schedule
 
 
 @attrs.frozen
-class Timed(Unaided):
+class Timed(StandaloneLogic):
     """A compiled schedule, and the reasons of its kind for open and closed."""
 
     schedule: Schedule
@@ -37,7 +37,7 @@ class Timed(Unaided):
 
     def predict(self, at: datetime, forecast: Outlook) -> Prediction:
         """Return whether the schedule is active at `at`, and until when, or, looking back, since when."""
-        find_edge = self.schedule.prev_transition if forecast.back else self.schedule.next_transition
+        find_edge = self.schedule.prev_transition if forecast.searches_past else self.schedule.next_transition
         return Prediction(active=self.schedule.active(at), edge=find_edge(at))
 
 

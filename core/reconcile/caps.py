@@ -85,8 +85,8 @@ class _StageSlots:
     def __init__(self, caps: Caps) -> None:
         """Start with no slot taken. `caps` limits how many machines may be in one stage, joining or draining.
 
-        The tables are by machine key. `asking` has the requests that the next `deal` decides, `waiting` those
-        that it could not grant, and `busy` the machines that have a slot.
+        The tables are by machine key. `asking` has the requests that the next `grant_free_slots` decides,
+        `waiting` those that it could not grant, and `busy` the machines that have a slot.
         """
         self.caps = caps
         self.asking: dict[str, Claim] = {}
@@ -106,7 +106,7 @@ class _StageSlots:
         self.expired.pop(key, None)
         return self.busy.pop(key, None) is not None
 
-    def deal(self, now: float, ends: float) -> list[str]:
+    def grant_free_slots(self, now: float, ends: float) -> list[str]:
         """Expire old slots to join or drain, and grant the free ones until the monotonic time `ends`.
 
         Return the keys of the machines to requeue: those that got a slot, and those that have just asked and
@@ -145,8 +145,8 @@ class SlotTable:
     """The machines that have a slot, and those that wait for one. `now` is of the monotonic clock.
 
     Attributes:
-        changed: whether something has changed since the last `deal`, so that `deal` or `next_expiry` may
-            return another result.
+        changed: whether something has changed since the last `grant_free_slots`, so that `grant_free_slots`
+            or `next_expiry` may return another result.
     """
 
     def __init__(self, caps: Mapping[Stage, Caps], policy: Policy) -> None:
@@ -164,8 +164,8 @@ class SlotTable:
     def ask(self, stage: Stage, machine: MachineView, *, failed: bool = False) -> Slot | None:
         """Request one of the limited slots to join or to drain (`stage`) for a machine.
 
-        Return GRANTED, WAITING, or None until the next `deal` hands out the free slots. A stage without a
-        limit is always granted. If the machine's last try has `failed`, other machines come first.
+        Return GRANTED, WAITING, or None until the next `grant_free_slots` hands out the free slots. A stage
+        without a limit is always granted. If the machine's last try has `failed`, other machines come first.
         """
         table = self._tables.get(stage)
         if table is None:
@@ -220,7 +220,7 @@ class SlotTable:
         if (table := self._tables.get(Stage.PROVISIONING)) is not None:
             self.changed |= table.drop(key)
 
-    def deal(self, now: float) -> list[str]:
+    def grant_free_slots(self, now: float) -> list[str]:
         """Grant the free slots to join or drain. Return the keys of machines whose request is decided.
 
         The caller requeues these machines. `now` is monotonic.
@@ -228,13 +228,13 @@ class SlotTable:
         self.changed = False
         # This end counts until the machine's status shows another one.
         ends = now + self._policy.usual_join.total_seconds()
-        return [key for table in self._tables.values() for key in table.deal(now, ends)]
+        return [key for table in self._tables.values() for key in table.grant_free_slots(now, ends)]
 
     def next_expiry(self) -> float | None:
         """Return when the next slot expires in a stage that has waiting machines; None if there is none.
 
-        The caller runs `deal` at that monotonic time, so that a waiting machine gets the slot to join or
-        drain.
+        The caller runs `grant_free_slots` at that monotonic time, so that a waiting machine gets the slot to
+        join or drain.
         """
         tables = (table for table in self._tables.values() if table.waiting)
         return min((busy.ends for table in tables for busy in table.busy.values()), default=None)
@@ -292,7 +292,7 @@ def admit(waiting: Iterable[Claim], under_way: Iterable[Claim], caps: Caps) -> t
     return tuple(admitted)
 
 
-def begins(stored: ScheduledMachineStatus, decision: Decision) -> Stage | None:
+def stage_begun_by(stored: ScheduledMachineStatus, decision: Decision) -> Stage | None:
     """Return whether a decision would begin a join or a graceful drain, and so needs a slot; else None.
 
     `stored` is the status before the decision. Slots limit how many machines join or drain at once. An

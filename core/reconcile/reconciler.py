@@ -18,7 +18,7 @@ from fivespot.core.decision.status.metrics import reclaim_times
 from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import RequestFailed
 from fivespot.core.ports import Observer, Performer, ReconcileMetrics, SlotAllocator, StatusWriter, TimeSource
-from fivespot.core.reconcile.caps import Stage, begins
+from fivespot.core.reconcile.caps import Stage, stage_begun_by
 from fivespot.core.reconcile.hosts import Hosts
 from fivespot.core.reconcile.memory import Memory, Recording
 from fivespot.core.reconcile.outcome import Outcome
@@ -162,7 +162,7 @@ class Reconciler:
 
     def _notify_of_outcome(self, key: str, view: MachineView, decision: Decision, outcome: Outcome) -> None:
         """Free the slot of a refused create, announce a successful one, or measure a finished reclaim."""
-        creates_machine = begins(view.status, decision) is Stage.PROVISIONING
+        creates_machine = stage_begun_by(view.status, decision) is Stage.PROVISIONING
         if outcome.failed is not None:
             if creates_machine:
                 self.slots.refused(key)
@@ -181,7 +181,7 @@ class Reconciler:
         """
         way = way_of(view)
         context = way.context_of(self._observe(view, memory), self.clock.now(), self.policy)
-        if way.needs_proof(context):
+        if way.needs_live_machine_read(context):
             obs = await self.observer.confirm(context.obs, [Part.MACHINE])
             context = way.context_of(obs, self.clock.now(), self.policy)
         node = node_to_stop(context)
@@ -297,7 +297,7 @@ class Reconciler:
         Return the decision, or a new one that waits for the host or for a slot. Return None while the request
         for a slot is not decided.
         """
-        stage = begins(view.status, decision)
+        stage = stage_begun_by(view.status, decision)
         if stage is not Stage.PROVISIONING:
             self.hosts.release(view.metadata.key)
         elif why_host_is_taken := self.hosts.claim(view.metadata.key):

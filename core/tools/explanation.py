@@ -388,7 +388,7 @@ def _explain_in_simulation(world: World, key: str, host_killed_by: str, *, store
     place = world.places[key]
     rejoins_at = _advance_hold(world, key, stored=stored)
     place.fake.node = with_answer(place.fake.machine, place.fake.node, world.now)
-    obs = attrs.evolve(place.fake.observe(world.seen_by(key)), host_killed_by=host_killed_by)
+    obs = attrs.evolve(place.fake.observe(world.provider_seen_by(key)), host_killed_by=host_killed_by)
     explanation = explain_observation(obs, world.now)
     explanation = _with_owner_caveats(attrs.evolve(explanation, rejoins_at=rejoins_at))
     stored_message = place.fake.machine.status.message

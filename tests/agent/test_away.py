@@ -158,7 +158,7 @@ def test_new_node_gets_the_end_before_a_heartbeat(tmp_path: Path) -> None:
 def test_files_of_the_keep_suit_the_previous_release(tmp_path: Path) -> None:
     def after_start(now: datetime) -> datetime | None:
         keep = read_keep(file.parent)
-        return keep and keep.waiting(None, now, agent.clock.uptime)
+        return keep and keep.unwritten_end(None, now, agent.clock.uptime)
 
     agent = SteppedAgent(tmp_path)
     file = tmp_path / "state/kept-until"

@@ -152,9 +152,9 @@ def test_owner_first_works_beside_damaged_files(tmp_path: Path, damage: str) -> 
     (state / ".originals.json.new").mkdir()
     mount = mounted(tmp_path, V2)
     assert len(read_shortage(state / "memory-shortage")) < 2**16
-    Weights(GROUPS, state, mount).hold()
+    Weights(GROUPS, state, mount).enforce()
     limits = MemoryLimits({}, state, state / "own-pods.json", mount)
-    limits.hold()
+    limits.enforce()
     assert in_force(state) is (damage != "full folder")
     limits.restore()
     Weights({}, state, mount).restore()
@@ -165,7 +165,7 @@ def test_owner_first_works_beside_damaged_files(tmp_path: Path, damage: str) -> 
 def test_weight_stays_if_its_original_cannot_be_stored(tmp_path: Path) -> None:
     mount = mounted(tmp_path, V2)
     with pytest.raises(FivespotError, match="delete the folder"):
-        Weights(GROUPS, damaged(tmp_path, "full folder", "originals.json"), mount).hold()
+        Weights(GROUPS, damaged(tmp_path, "full folder", "originals.json"), mount).enforce()
     assert (mount / "kubepods/cpu.weight").read_text() == "625"
 
 

@@ -15,7 +15,7 @@ import pytest
 
 from fivespot.adapters.node.desktop import desktop_programs
 from fivespot.adapters.node.procfs import Procfs
-from fivespot.adapters.node.workers import DEADLINE, MAX_WORKERS, waiting
+from fivespot.adapters.node.workers import DEADLINE, MAX_WORKERS, count_reads_in_flight
 from fivespot.agent.daemon.monitors.programs import Programs
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.commands import config_from, origins
@@ -36,7 +36,7 @@ def proc(tmp_path: Path) -> Iterator[Path]:
     def released() -> bool:
         for pipe in filter(Path.is_fifo, tmp_path.rglob("*")):
             release(pipe)
-        return not waiting()
+        return not count_reads_in_flight()
 
     wait_until(released, seconds=60, what="the end of all reads", every=0.01)
 
@@ -74,7 +74,7 @@ class Host:
 
     def finish(self) -> list[str]:
         while not self.programs.is_done:
-            self.programs.proceed()
+            self.programs.advance_scan()
         return self.reasons
 
 
@@ -85,7 +85,11 @@ def test_hang_is_read_and_logged_once(proc: Path) -> None:
     host = Host(proc, "java", "steam")
     assert host.scan() == ["java", "steam"]
     assert host.scan() == []
-    assert (waiting(), host.log.getvalue().count("a read hangs"), host.programs.problem) == (2, 2, "")
+    assert (count_reads_in_flight(), host.log.getvalue().count("a read hangs"), host.programs.problem) == (
+        2,
+        2,
+        "",
+    )
 
 
 def test_late_read_is_used(proc: Path) -> None:
@@ -120,7 +124,7 @@ def test_guess_ends_with_the_hang(proc: Path) -> None:
     assert host.scan() == ["jupyter-notebook-server"]
     start(proc, 7, "jupyter-noteboo other")
     release(next(proc.parent.glob("ended-*/cmdline")))
-    wait_until(lambda: not waiting(), seconds=60, what="the end of the read", every=0.01)
+    wait_until(lambda: not count_reads_in_flight(), seconds=60, what="the end of the read", every=0.01)
     host.scan()
     assert not host.programs.any_runs()
 
@@ -136,7 +140,7 @@ def test_announced_program_is_read_beyond_the_bound(proc: Path) -> None:
     start(proc, 301, "java -jar pricer.jar")
     host.programs.examine(301, announced=True)
     assert host.finish() == ["steam", "pricer"]
-    assert waiting() < MAX_WORKERS
+    assert count_reads_in_flight() < MAX_WORKERS
     assert "arguments of other processes are unread" in host.programs.problem
 
 
@@ -156,7 +160,7 @@ def test_hang_of_process_1_hides_nothing(proc: Path, file: str) -> None:
     assert Host(proc, "java").scan() == ["java"]
     begun = time.monotonic()
     assert (procfs.read(1) is None) == (file == "stat")
-    assert (waiting(), time.monotonic() - begun < DEADLINE) == (1, True)
+    assert (count_reads_in_flight(), time.monotonic() - begun < DEADLINE) == (1, True)
 
 
 def test_hanging_environment_gives_no_idle_times(proc: Path) -> None:
@@ -255,7 +259,7 @@ def test_launcher_does_not_pass_to_a_reused_pid(proc: Path) -> None:
 )
 def test_launcher_follows_a_new_list(proc: Path, entries: list[str], *, counts: bool) -> None:
     host = launched(proc)
-    host.programs.use(config_from(origins(entries)))
+    host.programs.switch_list(config_from(origins(entries)))
     host.programs.report_again()
     assert (host.scan(), host.programs.any_runs()) == (["Rscript"] * counts, counts)
 
@@ -274,7 +278,7 @@ def aged(proc: Path, *entries: str) -> Host:
 def test_regular_scan_takes_over_the_rest_of_a_whole_one(proc: Path) -> None:
     start(proc, 30, "java")
     host = aged(proc, "steam")
-    host.programs.use(config_from(origins(["java"])))
+    host.programs.switch_list(config_from(origins(["java"])))
     host.programs.begin_scan(whole=True)
     host.programs.begin_scan(whole=False)
     assert host.finish() == ["java"]
@@ -294,7 +298,7 @@ def test_late_read_is_matched_with_the_new_list(proc: Path) -> None:
     start(proc, 7, "java", hangs="cgroup")
     host = Host(proc, "java", "steam")
     host.programs.examine(7, announced=True)
-    host.programs.use(config_from(origins(["steam"])))
+    host.programs.switch_list(config_from(origins(["steam"])))
     (proc / "7/cgroup").write_bytes(b"0::/\n")
     start(proc, 7, "steam")
     assert host.finish() == ["steam"]
@@ -346,7 +350,7 @@ def test_oldest_late_read_shows_a_hang(proc: Path) -> None:
         start(proc, pid, "java", hangs="cgroup")
         before = time.monotonic()
         host.programs.examine(pid, announced=True)
-    assert host.programs.waits_since < before
+    assert host.programs.oldest_read_started_at < before
 
 
 @pytest.mark.parametrize(("file", "old", "new"), [("stat", " 70 ", " 71 "), ("stat", "(java)", "(javaw)")])
@@ -364,7 +368,7 @@ def test_guess_outlasts_a_new_list(proc: Path) -> None:
     start(proc, 7, "steam", hangs="cmdline")
     host = Host(proc, "steam")
     host.scan()
-    host.programs.use(config_from(origins(["steam", "java"])))
+    host.programs.switch_list(config_from(origins(["steam", "java"])))
     assert host.programs.any_runs()
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from fivespot.adapters.node.detector import Choice, Detector
 from fivespot.adapters.node.proc_files import LIMIT_OLD
-from fivespot.adapters.node.workers import waiting
+from fivespot.adapters.node.workers import count_reads_in_flight
 from fivespot.agent.config.file import ListFile
 from fivespot.core.agent.events import Unlocked
 from fivespot.core.agent.matching.proc_events import EventsLost
@@ -209,7 +209,11 @@ def test_unread_arguments_are_no_absence(agent: SteppedAgent) -> None:
         agent.watch(20, every=5)
         assert (agent.loan.signs, "many reads hang" in status(agent)) == ({Sign.UNKNOWN}, True)
     finally:
-        wait_until(lambda: [*map(release, pipes)] and not waiting(), seconds=60, what="the end of all reads")
+        wait_until(
+            lambda: [*map(release, pipes)] and not count_reads_in_flight(),
+            seconds=60,
+            what="the end of all reads",
+        )
 
 
 def test_read_that_never_ends_is_a_hang(agent: SteppedAgent) -> None:

@@ -213,3 +213,7 @@ async def test_machine_gets_the_defaults_of_its_definition(given: Given) -> None
     for wrong in ({"priority": 256}, {"clusterName": 1}, {"onDrainTimeout": "x"}):
         with pytest.raises(Invalid):
             await given.gateway.merge_patch(machines, given.namespace, metadata["name"], {"spec": wrong})
+    with pytest.raises(Invalid, match='must be of type integer: "boolean"'):
+        await given.gateway.merge_patch(
+            machines, given.namespace, metadata["name"], {"spec": {"priority": True}}
+        )

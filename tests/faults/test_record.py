@@ -185,13 +185,13 @@ async def test_crd_without_the_record_is_no_fault_and_costs_no_write(here: Lab) 
     del old["spec"]["versions"][0]["schema"]["openAPIV3Schema"]["properties"]["status"]["properties"][
         "record"
     ]
-    definitions.redefined(here.management.world, old)
+    definitions.serve_changed_crd(here.management.world, old)
     await lend(here)
     await here.rest(120)
     written = len(here.management.writes)
     await here.rest(1800)
     assert (len(here.management.writes), here.condition("StatusStored"), minutes(here)) == (written, {}, [])
-    definitions.redefined(here.management.world, kinds.crd(kinds.SCHEDULED_MACHINE))
+    definitions.serve_changed_crd(here.management.world, kinds.crd(kinds.SCHEDULED_MACHINE))
     here.node_is_silent()
     await here.rest(600)
     assert minutes(here) == [{"NodeNotReady": 10}]

@@ -43,7 +43,7 @@ async def reclaim(here: Site) -> None:
 async def site_with(crd: Object) -> AsyncIterator[Site]:
     """Run the controller on a cluster that has this CRD instead of ours."""
     async with site(start=False) as here:
-        definitions.redefined(here.management.world, crd)
+        definitions.serve_changed_crd(here.management.world, crd)
         async with running(here):
             yield here
 
@@ -131,7 +131,7 @@ def test_old_crd_is_reported_until_it_is_upgraded() -> None:
             await here.until_phase("Active")
             await require_quiet(here)
             (crd,) = (crd for crd in our_crds() if crd["metadata"]["name"] == MACHINES)
-            definitions.redefined(here.management.world, crd)
+            definitions.serve_changed_crd(here.management.world, crd)
             await here.until(lambda: not here.condition("StatusStored"))
             await here.rest()
             written = len(here.management.writes)

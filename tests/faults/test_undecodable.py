@@ -120,7 +120,7 @@ def test_any_value_of_a_field_is_read_or_reported(watched: Watched, caplog: pyte
                 kept = watched.stream.read(item, None)
                 watched.stream.read(good, kept)
                 if not isinstance(kept, Unknown):
-                    list(watched.stream.tokens(kept))
+                    list(watched.stream.index_keys(kept))
             except Exception as error:  # noqa: BLE001 - no exception is allowed
                 problems.append(f"{'.'.join(map(str, path))} = {value!r}: {error!r}")
     assert not problems, "\n".join(problems[:20])

@@ -475,9 +475,9 @@ def test_unserved_kind_is_never_a_deletion(control_plane: ControlPlane) -> None:
             assert await reflector.step() == 0
             assert (reflector.served, seen.served, seen.changes) == (True, [False, True], [("added", "a")])
 
-            heard = reflector._heard
+            heard = reflector._last_response_at
             stream = asyncio.create_task(reflector.step())
-            await until(lambda: reflector._heard > heard, "the stream is open")
+            await until(lambda: reflector._last_response_at > heard, "the stream is open")
             await gateway.delete(CRDS, None, f"oddities.{group}")
             await stream
             # The server first deletes all objects, and reports that.

@@ -33,8 +33,8 @@ from fivespot.core.decision.observation import (
     NodeView,
     Observation,
     PodView,
+    lookup_keys_of,
     names_of,
-    tokens_of,
 )
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.status.metrics import ReclaimTimes
@@ -134,7 +134,7 @@ class FaultyPorts(FakePorts):
         return next((Present(node) for node in known if node.name == name), Absent())
 
     def matching(self, *tokens: str) -> list[NodeView]:
-        return [node for token in tokens for node in self.life.nodes if token in tokens_of(node)]
+        return [node for token in tokens for node in self.life.nodes if token in lookup_keys_of(node)]
 
     def observe(self, machine: MachineView, memory: Memory) -> Observation:
         life = self.life

@@ -35,7 +35,7 @@ from fivespot.core.decision.owner.ends import is_released
 from fivespot.core.decision.phase import RESTING, Phase, may_follow
 from fivespot.core.decision.policy import DEFAULT_POLICY, Policy
 from fivespot.core.names import AWAKE_UNTIL, FINALIZER, HOST_IN_USE, PAUSED
-from fivespot.core.reconcile.caps import Stage, begins
+from fivespot.core.reconcile.caps import Stage, stage_begun_by
 from tests.model.plain_node import decision_laws, states
 from tests.model.plain_node.states import host_stops
 
@@ -230,9 +230,9 @@ def a_beginning_is_only_stored(seen: Seen) -> str | None:
         return None
     before, after = seen.stored.shutdown, seen.status.shutdown
     tighter = after is not None and after.manner is Manner.NOW
-    begins = after is not None and (before is None or (tighter and before.manner is not Manner.NOW))
+    stage_begun_by = after is not None and (before is None or (tighter and before.manner is not Manner.NOW))
     reclaims = seen.status.reclaim is not None and seen.status.reclaim.state is ReclaimState.IN_PROGRESS
-    begins = begins or (reclaims and not seen.reclaiming)
+    stage_begun_by = stage_begun_by or (reclaims and not seen.reclaiming)
     others = [
         action
         for action in seen.actions
@@ -240,7 +240,7 @@ def a_beginning_is_only_stored(seen: Seen) -> str | None:
         and not (isinstance(action, act.SetLabels) and action.labels.items() <= NO_HOURS.items())
         and not (isinstance(action, act.SetLabels) and action.labels.keys() == {AWAKE_UNTIL})
     ]
-    return f"begins with {others}" if begins and others and not seen.killed else None
+    return f"begins with {others}" if stage_begun_by and others and not seen.killed else None
 
 
 def what_only_the_machine_shows_is_stored_first(seen: Seen) -> str | None:
@@ -517,12 +517,12 @@ def what_cannot_be_read_stays_as_stored(seen: Seen) -> str | None:
     if (status.machine_ref, status.provider_id) != (stored.machine_ref, stored.provider_id):
         return "references change"
     blindly = status.shutdown is not None and status.shutdown.manner is Manner.NOW
-    begins = status.shutdown is not None and status.phase == Phase.SHUTTING_DOWN.value
+    stage_begun_by = status.shutdown is not None and status.phase == Phase.SHUTTING_DOWN.value
     dependents = (seen.obs.infrastructure, seen.obs.bootstrap)
     exists = stored.shutdown is not None or any(isinstance(part, Present) for part in dependents)
     reported = seen.obs.failure is not None and status.phase == Phase.ERROR.value
     wanted = status.phase == Phase.PENDING.value and stored.phase in RESTING
-    fine = blindly or reported or wanted or (begins and exists) or status.phase == stored.phase
+    fine = blindly or reported or wanted or (stage_begun_by and exists) or status.phase == stored.phase
     return None if fine else f"phase becomes {status.phase}"
 
 
@@ -675,7 +675,7 @@ def nothing_begins_without_its_slot_and_host(seen: Seen) -> str | None:
     if (obs.host_taken or obs.slot is Slot.WAITING) and seen.some(act.Create):
         return "creates"
     scheduled = seen.status.decided_by not in ("Deleted", "ClusterDeleting", "Owner")
-    drains = scheduled and begins(seen.stored, seen.decision) is Stage.DRAINING
+    drains = scheduled and stage_begun_by(seen.stored, seen.decision) is Stage.DRAINING
     return "drains" if drains and obs.slot is Slot.WAITING else None
 
 

@@ -417,7 +417,7 @@ class Life:
         self.other.now, self.other.set_by = self.now, self.set_by
         for life in self.machines:
             self.process.watch(life._ports())
-        return self.process.slots.deal(self._ports().monotonic())
+        return self.process.slots.grant_free_slots(self._ports().monotonic())
 
     def _requeue(self, ports: FaultyPorts, result: Result) -> None:
         """Set `wake`. It skips the retries of refused evictions, because a reconcile follows every move."""

@@ -13,7 +13,7 @@ import yaml
 from fivespot._version import VERSION
 from fivespot.agent.commands.install.command import install_command
 from fivespot.cli.commands import controller, provider
-from fivespot.core.api.allowed import _GUARDED
+from fivespot.core.api.allowed import _FORBIDDEN_GROUPS
 from fivespot.core.names import CONSENT
 from tests.cli.running import ROOT, run
 from tests.docs.sections import blocks
@@ -301,7 +301,10 @@ def test_parts_can_be_left_out(helm: Render) -> None:
         ({"prometheus": {"url": "http://a", "tenant": "a b"}}, "tenant"),
         ({"prometheus": {"url": "http://a/b@c"}}, "url"),
         ({"prometheus": {"tenant": "a"}}, "prometheus.url"),
-        *(({"apiGroups": {"bootstrap": [group]}}, "bootstrap") for group in ("*", "apps", *_GUARDED)),
+        *(
+            ({"apiGroups": {"bootstrap": [group]}}, "bootstrap")
+            for group in ("*", "apps", *_FORBIDDEN_GROUPS)
+        ),
     ],
 )
 def test_wrong_value_is_named(helm: Render, values: Objects, named: str) -> None:

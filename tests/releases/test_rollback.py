@@ -15,7 +15,7 @@ from zipfile import ZipFile
 
 import pytest
 
-from fivespot.adapters.apiserver.schemas import shaped
+from fivespot.adapters.apiserver.schemas import pruned_and_defaulted
 from fivespot.adapters.kube.client.resources import Object
 from fivespot.adapters.kube.runtime.manager import no_election
 from fivespot.core import names
@@ -190,7 +190,7 @@ def _pruned(here: Lab, item: Object) -> Object:
     """Return an object as the API server serves it with the CRDs that it has now."""
     group, _, version = item["apiVersion"].rpartition("/")
     kind = here.management.world.kinds.find(group, version, f"{item['kind'].lower()}s")
-    return shaped(kind, version, item) if kind and "5spot" in group else item
+    return pruned_and_defaulted(kind, version, item) if kind and "5spot" in group else item
 
 
 def _machines(objects: list[Object]) -> dict[str, Object]:

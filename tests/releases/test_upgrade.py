@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from fivespot.adapters.apiserver.schemas import unknown
+from fivespot.adapters.apiserver.schemas import unknown_fields
 from fivespot.adapters.kube.client.fleet import read_machines
 from fivespot.adapters.kube.control.provider.controller import ProviderController
 from fivespot.adapters.kube.runtime.manager import no_election
@@ -153,7 +153,7 @@ def test_stored_objects_lose_no_field(release: str) -> None:
                 group, version = item["apiVersion"].split("/")
                 kind = here.management.world.kinds.find(group, version, f"{item['kind'].lower()}s")
                 assert kind is not None
-                assert unknown(kind, version, item) == []
+                assert unknown_fields(kind, version, item) == []
 
     ours = [item for item in objects_of(release) if "5spot" in item["apiVersion"]]
     fleet = Fleet.from_documents(ours)

@@ -32,7 +32,7 @@ from fivespot.core.decision.observation import (
     NodeView,
     PodView,
     ProviderView,
-    tokens_of,
+    lookup_keys_of,
 )
 from fivespot.core.decision.ways import way_of
 from fivespot.core.errors import FivespotError, InvalidSpec
@@ -102,9 +102,9 @@ def _provider_ids(machine: Known[CapiMachineView]) -> Iterable[str]:
     return (machine.value.provider_id,) if isinstance(machine, Present) and machine.value.provider_id else ()
 
 
-def _node_tokens(node: Known[NodeView]) -> Iterable[str]:
+def _node_lookup_keys(node: Known[NodeView]) -> Iterable[str]:
     """Return the index keys of a Node: its provider id, and the machine that it names."""
-    return tokens_of(node.value) if isinstance(node, Present) else ()
+    return lookup_keys_of(node.value) if isinstance(node, Present) else ()
 
 
 MACHINES: Final = machines_stream(DEFAULT_GROUPS)
@@ -118,7 +118,7 @@ CAPI_MACHINES: Final = WatchSpec[Known[CapiMachineView]](
     label=MACHINE_LABEL,
     urgent=True,
     read=known(reading.read_capi_machine),
-    tokens=_provider_ids,
+    index_keys=_provider_ids,
 )
 NODES: Final = WatchSpec[Known[NodeView]](
     group="",
@@ -127,7 +127,7 @@ NODES: Final = WatchSpec[Known[NodeView]](
     urgent=True,
     perishable=True,
     read=known(reading.read_node),
-    tokens=_node_tokens,
+    index_keys=_node_lookup_keys,
 )
 
 
@@ -173,11 +173,16 @@ def _labelled_stream(api_version: str, kind: str) -> WatchSpec[Known[DependentVi
     """Return the watch of the bootstrap or infrastructure objects of one kind that have our label."""
     group, _, version = api_version.rpartition("/")
     return WatchSpec(
-        group=group, kind=kind, version=version, label=MACHINE_LABEL, read=_DEPENDENT, tokens=_host_tokens
+        group=group,
+        kind=kind,
+        version=version,
+        label=MACHINE_LABEL,
+        read=_DEPENDENT,
+        index_keys=_host_lookup_keys,
     )
 
 
-def _host_tokens(dependent: Known[DependentView]) -> Iterable[str]:
+def _host_lookup_keys(dependent: Known[DependentView]) -> Iterable[str]:
     """Return the index keys of an infrastructure object: its host, to find other users of that host."""
     view = value_of(dependent)
     return (view.host,) if view is not None and view.host else ()

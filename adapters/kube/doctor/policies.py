@@ -8,7 +8,7 @@ from fivespot.adapters.kube.client.gateway import Gateway
 from fivespot.adapters.kube.client.resources import Resource
 from fivespot.adapters.kube.client.sandbox_time import sandbox_time
 from fivespot.adapters.kube.doctor.access import unread
-from fivespot.core.tools.doctor.admission import ShippedPolicy, begun, enforcement
+from fivespot.core.tools.doctor.admission import ShippedPolicy, enforcement, partly_installed
 from fivespot.core.tools.doctor.checks import CheckResult, ok
 
 _GROUP: Final = "admissionregistration.k8s.io"
@@ -42,5 +42,5 @@ async def admission_policies(
         if as_controller and isinstance(error, Forbidden):
             return [ok(subject, "not checked: only other accounts may read them")]
         return [] if await sandbox_time(gateway) else [unread(subject, error)]
-    wanted = begun(shipped, [*policies, *bindings]) if optional else shipped
+    wanted = partly_installed(shipped, [*policies, *bindings]) if optional else shipped
     return enforcement(wanted, policies, bindings, subject) if wanted else []

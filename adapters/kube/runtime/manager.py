@@ -172,7 +172,7 @@ def _create_elector(process: Process, election: Election, default_name: str) -> 
         timing=election.timing,
     )
     # Set the fence before the clients of child clusters are created, because they copy it from the gateway.
-    process.gateway.fence = elector.left
+    process.gateway.fence = elector.seconds_left
     return elector
 
 

@@ -126,7 +126,12 @@ class Queue(Generic[K]):
         self._failures.pop(key, None)
 
     def take(
-        self, now: float, at: datetime | None = None, *, least: Urgency = Urgency.ROUTINE, spare: int = 0
+        self,
+        now: float,
+        at: datetime | None = None,
+        *,
+        min_urgency: Urgency = Urgency.ROUTINE,
+        min_busy_workers: int = 0,
     ) -> K | None:
         """Return the next key and mark it as being processed; None if no key is ready.
 
@@ -136,16 +141,17 @@ class Queue(Generic[K]):
         Args:
             now: the monotonic clock, for the appointments of `add_at`.
             at: the wall clock, for the appointments of `add_on`.
-            least: keys that are less urgent than this are not taken.
-            spare: for a spare worker, the number of regular ones. It takes nothing while fewer are busy.
+            min_urgency: keys that are less urgent than this are not taken.
+            min_busy_workers: for a spare worker, the number of regular ones. It takes nothing while fewer are
+                busy.
         """
         self._add_due_keys(now, at)
-        order = _MOST_URGENT_FIRST[: least + 1]
-        if least is Urgency.ROUTINE and not spare:
+        order = _MOST_URGENT_FIRST[: min_urgency + 1]
+        if min_urgency is Urgency.ROUTINE and not min_busy_workers:
             self._regular_takes += 1
             if self._regular_takes % FAIR == 0:
                 order = order[::-1]
-        key = self._peek(order, spare)
+        key = self._peek(order, min_busy_workers)
         if key is not None:
             self._processing[key] = _flow(self._tenant(key), self._ready[key])
             self._leave_lane(key)
@@ -160,9 +166,9 @@ class Queue(Generic[K]):
             while (key := self._dates.pop(at)) is not None:
                 self.add(key)
 
-    def ready(self, least: Urgency, spare: int = 0) -> bool:
+    def ready(self, min_urgency: Urgency, min_busy_workers: int = 0) -> bool:
         """Whether a key waits that `take` would return."""
-        return self._peek(_MOST_URGENT_FIRST[: least + 1], spare) is not None
+        return self._peek(_MOST_URGENT_FIRST[: min_urgency + 1], min_busy_workers) is not None
 
     def _peek(self, order: tuple[Urgency, ...], min_busy_workers: int) -> K | None:
         """Return the next ready key by the urgencies in `order`, without taking it; else None.
@@ -192,13 +198,13 @@ class Queue(Generic[K]):
         if key in self._dirty:
             self._dirty[key] = max(self._dirty[key], urgency)
 
-    def again(self, key: K, least: Urgency = Urgency.ROUTINE) -> bool:
+    def again(self, key: K, min_urgency: Urgency = Urgency.ROUTINE) -> bool:
         """Whether a key in progress has to run again at once: it is dirty, and no more urgent key waits.
 
-        If so, the key is no longer dirty. A key below `least` is left to other workers, as in `take`.
+        If so, the key is no longer dirty. A key below `min_urgency` is left to other workers, as in `take`.
         """
         urgency = self._dirty.get(key)
-        if urgency is None or urgency > least:
+        if urgency is None or urgency > min_urgency:
             return False
         more_urgent_lanes = self._lanes[:urgency]
         if any(more_urgent_lanes):

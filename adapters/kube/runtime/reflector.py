@@ -118,7 +118,7 @@ class Reflector(Generic[V]):
         self._failures = 0
         # Whether the last watch ended because its version was too old, and none has been healthy since.
         self._last_watch_expired = False
-        self._heard = float("-inf")
+        self._last_response_at = float("-inf")
         self._failing_since = float("inf")
 
     async def run(self) -> None:
@@ -141,7 +141,7 @@ class Reflector(Generic[V]):
     @property
     def age(self) -> float:
         """Seconds since the last list, event or bookmark of this resource; infinite before the first."""
-        return self._clock.monotonic() - self._heard
+        return self._clock.monotonic() - self._last_response_at
 
     @property
     def failing_for(self) -> float:
@@ -175,7 +175,7 @@ class Reflector(Generic[V]):
 
         The object has to match the selectors: only the server evaluates them.
         """
-        self._report_change(self._state.fed(item))
+        self._report_change(self._state.apply_own_write(item))
 
     def forget(self, namespace: str | None, name: str, uid: str | None = None) -> None:
         """Remove an object that the server reported gone: by a 404, or by a deletion without finalizers."""
@@ -337,7 +337,7 @@ class Reflector(Generic[V]):
 
     def _record_response(self) -> None:
         """Record that the server has responded, and clear the last failure."""
-        self._heard = self._clock.monotonic()
+        self._last_response_at = self._clock.monotonic()
         was_failing = self.failing is not None
         self.failing = None
         self._failing_since = float("inf")

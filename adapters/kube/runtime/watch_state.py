@@ -115,7 +115,7 @@ class Watching(Generic[V]):
         # Names of objects that the server has reported as deleted. A lost entry costs a live read.
         self._gone: set[Key] = set()
         # Deleted objects whose deletion the watch has not delivered yet. A uid is never used again.
-        self._buried: dict[Key, _Stamp] = {}
+        self._undelivered_deletions: dict[Key, _Stamp] = {}
         # The last version that the watch has reached. It stays when `version` expires.
         self._reached_version = ""
         self._undelivered_before_list = _Undelivered(writes={}, deletions={})
@@ -134,7 +134,9 @@ class Watching(Generic[V]):
         etcd has set the versions back.
         """
         writes = {key: self._stamps[key] for key in self._ahead}
-        self._undelivered_before_list = _Undelivered(writes=writes, deletions=dict(self._buried))
+        self._undelivered_before_list = _Undelivered(
+            writes=writes, deletions=dict(self._undelivered_deletions)
+        )
 
     def listed(self, items: Iterable[Object], version: str) -> list[CacheChange[V]]:
         """Replace the cache by the items of a list at `version`, and return the difference.
@@ -145,7 +147,9 @@ class Watching(Generic[V]):
         """
         overruled = self._overruled_by_list(version)
         deletions = {
-            key: stamp for key, stamp in self._buried.items() if overruled.deletions.get(key) != stamp
+            key: stamp
+            for key, stamp in self._undelivered_deletions.items()
+            if overruled.deletions.get(key) != stamp
         }
         buried = {key: stamp for key, stamp in deletions.items() if older(version, stamp.version)}
         objects: dict[Key, V] = {}
@@ -156,7 +160,7 @@ class Watching(Generic[V]):
                 continue
             stamp = _with_content_hash(_stamp_of(item), item)
             if key in deletions and self._is_buried(key, stamp):
-                buried[key] = self._buried[key]
+                buried[key] = self._undelivered_deletions[key]
                 continue
             stamps[key] = stamp
             is_unchanged = key in self.objects and self._stamps[key] == stamp
@@ -170,14 +174,14 @@ class Watching(Generic[V]):
         self._reached_version = version
         self.served = True
         self._ahead = ahead
-        self._buried = buried
+        self._undelivered_deletions = buried
         self._undelivered_before_list = _Undelivered(writes={}, deletions={})
         return self._replace_cache(objects, stamps)
 
     def _overruled_by_list(self, version: str) -> _Undelivered:
         """Return the writes and deletions that a list at `version` overrules, whatever their versions."""
         if self.went_back(version):
-            return _Undelivered(writes=self._stamps, deletions=self._buried)
+            return _Undelivered(writes=self._stamps, deletions=self._undelivered_deletions)
         return self._undelivered_before_list
 
     def _keys_ahead_of_list(self, version: str, overruled: _Undelivered) -> set[Key]:
@@ -236,7 +240,7 @@ class Watching(Generic[V]):
             return self._apply_deleted(key, event.object)
         return self._apply_added_or_modified(key, event.object)
 
-    def fed(self, item: Object) -> CacheChange[V] | None:
+    def apply_own_write(self, item: Object) -> CacheChange[V] | None:
         """Put the response to our own write into the cache, so that the next reconcile sees it.
 
         Ignore it, and return None, if the cache has this or a later version, or the object was deleted since.
@@ -277,7 +281,7 @@ class Watching(Generic[V]):
         self._note_gone(key)
         if stamp is None:
             return None
-        self._buried[key] = stamp
+        self._undelivered_deletions[key] = stamp
         return self._drop(key)
 
     def expired(self) -> None:
@@ -297,7 +301,7 @@ class Watching(Generic[V]):
         self.served = False
         self._index = ReverseIndex()
         self._ahead = set()
-        self._buried = {}
+        self._undelivered_deletions = {}
         self._reached_version = ""
         self._gone.clear()
         return was_served
@@ -318,7 +322,7 @@ class Watching(Generic[V]):
             self._ahead.discard(key)
             if _is_same_version(cached_stamp, stamp):
                 return None
-        self._buried.pop(key, None)
+        self._undelivered_deletions.pop(key, None)
         return self._put(key, stamp, item)
 
     def _apply_deleted(self, key: Key, item: Object) -> CacheChange[V] | None:
@@ -330,8 +334,8 @@ class Watching(Generic[V]):
         stamp = _stamp_of(item)
         cached_stamp = self._stamps.get(key)
         if self._is_buried(key, stamp):
-            if self._buried[key].uid == stamp.uid:
-                del self._buried[key]
+            if self._undelivered_deletions[key].uid == stamp.uid:
+                del self._undelivered_deletions[key]
             return None
         if cached_stamp is None or (key in self._ahead and older(stamp.version, cached_stamp.version)):
             return None
@@ -351,7 +355,7 @@ class Watching(Generic[V]):
 
         `stamp` has its uid and resourceVersion. A late event or response must not put it back into the cache.
         """
-        buried = self._buried.get(key)
+        buried = self._undelivered_deletions.get(key)
         return buried is not None and (buried.uid == stamp.uid or older(stamp.version, buried.version))
 
     def _put(self, key: Key, stamp: _Stamp, item: Object) -> CacheChange[V]:

@@ -45,7 +45,7 @@ class WatchSpec(Generic[V]):
         brief, urgent: see `Reflector`. The first user decides.
         perishable: whether any long failure makes the cache unreliable. Its recovery then calls `on_state`.
         read: returns what the cache keeps of an object.
-        tokens: returns the index keys of an object, such as its provider id.
+        index_keys: returns the index keys of an object, such as its provider id.
     """
 
     group: str
@@ -58,7 +58,7 @@ class WatchSpec(Generic[V]):
     urgent: bool = attrs.field(default=False, eq=False)
     perishable: bool = attrs.field(default=False, eq=False)
     read: Read[V] = attrs.field(eq=False, repr=False)
-    tokens: IndexKeys[V] = attrs.field(default=no_index_keys, eq=False, repr=False)
+    index_keys: IndexKeys[V] = attrs.field(default=no_index_keys, eq=False, repr=False)
 
 
 Changed: TypeAlias = Callable[[WatchSpec[Any], Key, Any, Any], None]
@@ -291,7 +291,7 @@ class Watches:
             urgent=stream.urgent,
             clock=self._clock,
             read=stream.read,
-            index_keys=stream.tokens,
+            index_keys=stream.index_keys,
             on_change=lambda key, old, new: self._report_change(stream, key, old, new),
             on_served_change=lambda served: None if served else unserved.set(),
             on_end=lambda reason: self._metrics.restarted(stream.kind, reason),

@@ -133,41 +133,43 @@ class WorkQueue(Generic[K]):
         """
         self._queue.lower_urgency(key, urgency)
 
-    def again(self, key: K, least: Urgency = Urgency.ROUTINE) -> bool:
+    def again(self, key: K, min_urgency: Urgency = Urgency.ROUTINE) -> bool:
         """Whether the worker has to rerun its key at once: it was added again, and no more urgent key waits.
 
-        `least` is the worker's, as in `get`.
+        `min_urgency` is the worker's, as in `get`.
         """
-        if self._closed or not self._queue.again(key, least):
+        if self._closed or not self._queue.again(key, min_urgency):
             return False
         self._since.pop(key, None)
         return True
 
-    async def get(self, least: Urgency = Urgency.ROUTINE, spare: int = 0) -> K | None:
+    async def get(self, min_urgency: Urgency = Urgency.ROUTINE, min_busy_workers: int = 0) -> K | None:
         """Wait for the next key; None if the queue is closed. No other worker gets this key before `done`.
 
-        Keys that are less urgent than `least` are left to other workers, so that this one is free for urgent
-        keys. `spare` is 0 for a regular worker. Otherwise the worker helps only while so many others are busy
-        (`Queue.take`).
+        Keys that are less urgent than `min_urgency` are left to other workers, so that this one is free for
+        urgent keys. `min_busy_workers` is 0 for a regular worker. Otherwise the worker helps only while so
+        many others are busy (`Queue.take`).
         """
-        group = self._groups[least, spare]
+        group = self._groups[min_urgency, min_busy_workers]
         async with group.lock:
             while not self._closed:
-                key = self._take(least, spare)
+                key = self._take(min_urgency, min_busy_workers)
                 if key is not None:
                     return key
                 await self._wait_for_work(group)
             return None
 
-    def _take(self, least: Urgency, spare: int) -> K | None:
+    def _take(self, min_urgency: Urgency, min_busy_workers: int) -> K | None:
         """Take a ready key if there is one, report how long it has waited, and wake the next worker."""
         now = self._clock.monotonic()
-        key = self._queue.take(now, self._clock.now(), least=least, spare=spare)
+        key = self._queue.take(
+            now, self._clock.now(), min_urgency=min_urgency, min_busy_workers=min_busy_workers
+        )
         if key is None:
             return None
         # A key whose time has just come has no entry in `_since`: it has not waited.
         self._waited(now - self._since.pop(key, now))
-        if least is Urgency.ROUTINE and not spare:
+        if min_urgency is Urgency.ROUTINE and not min_busy_workers:
             self._last_regular_take_at = now
         if len(self._queue):
             self._wake_workers()
@@ -185,8 +187,12 @@ class WorkQueue(Generic[K]):
     def _wake_workers(self) -> None:
         """Wake the waiting workers if a key is ready for them, the next due time has changed, or on close."""
         due_times = self._queue.next_due(), self._queue.next_date()
-        for (least, spare), group in self._groups.items():
-            if self._closed or self._queue.ready(least, spare) or group.due_times != due_times:
+        for (min_urgency, min_busy_workers), group in self._groups.items():
+            if (
+                self._closed
+                or self._queue.ready(min_urgency, min_busy_workers)
+                or group.due_times != due_times
+            ):
                 group.wake_up.set()
 
 

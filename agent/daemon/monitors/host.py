@@ -45,7 +45,7 @@ class HostMonitor:
         return HostChecked(
             program_runs=programs.any_runs(),
             unread_arguments=programs.problem,
-            reading_since=programs.waits_since,
+            reading_since=programs.oldest_read_started_at,
             desktop=self.sessions.desktop(),
             processor_times=times,
             load_problem=load_problem,

@@ -11,8 +11,7 @@ import attrs
 
 from fivespot.adapters.node.proc_files import LIMIT_OLD
 from fivespot.adapters.node.procfs import Examined, Procfs
-from fivespot.adapters.node.workers import JOB_WAIT, MAX_WORKERS, Job
-from fivespot.adapters.node.workers import waiting as count_reads_in_flight
+from fivespot.adapters.node.workers import JOB_WAIT, MAX_WORKERS, Job, count_reads_in_flight
 from fivespot.agent.telemetry import Telemetry
 from fivespot.core.agent.config.file import AgentConfig
 from fivespot.core.agent.matching.lasting import Earlier
@@ -96,7 +95,7 @@ class Programs:
         return not (self._pids_to_read or self._slow_reads)
 
     @property
-    def waits_since(self) -> float:
+    def oldest_read_started_at(self) -> float:
         """The monotonic start of the oldest unfinished read of /proc, which reveals a hang; else infinity.
 
         Any thread may ask.
@@ -108,7 +107,7 @@ class Programs:
         """Why a listed program may run unnoticed; empty if none can."""
         return _TOO_MANY_HANGS if count_reads_in_flight() >= LIMIT_OLD else ""
 
-    def use(self, config: AgentConfig) -> None:
+    def switch_list(self, config: AgentConfig) -> None:
         """Switch to another program list. Forget the processes that matched by an entry which it lacks."""
         old_matcher = self._matcher
         self._matcher = Matcher(config)
@@ -134,7 +133,7 @@ class Programs:
             process.is_reported = False
 
     def begin_scan(self, *, whole: bool) -> None:
-        """Begin a scan of all processes, or of those that are due. `proceed` does the reading.
+        """Begin a scan of all processes, or of those that are due. `advance_scan` does the reading.
 
         Due are the new, the matching and the undecided processes, the rest of the last scan, and some older
         processes in turn.
@@ -156,7 +155,7 @@ class Programs:
             pid: identity for pid, identity in self._excluded_by_arguments.items() if pid in running
         }
 
-    def proceed(self) -> None:
+    def advance_scan(self) -> None:
         """Handle the slow reads that have finished meanwhile, and match the next process of the scan."""
         finished = [reading for reading in self._slow_reads if reading.job.wait(0)]
         for reading in finished:
@@ -166,7 +165,7 @@ class Programs:
             self.examine(self._pids_to_read.pop(), announced=False)
 
     def examine(self, pid: int, *, announced: bool) -> None:
-        """Match one process, and report a new match. If the read is slow, `proceed` handles it later.
+        """Match one process, and report a new match. If the read is slow, `advance_scan` handles it later.
 
         `announced`: the kernel has just reported the exec of this process, so it counts even if it has ended
         by now.

@@ -157,7 +157,7 @@ class Watcher:
             old_config = self._config
             self._config = scan.config
             if scan.config != old_config:
-                self._programs.use(scan.config)
+                self._programs.switch_list(scan.config)
             # A new detector would lose the events that wait in the present one.
             if self._detector.name is Choice.POLL and scan.config.poll_interval != old_config.poll_interval:
                 self._replace_detector()
@@ -168,7 +168,7 @@ class Watcher:
 
     def _advance_scan(self) -> None:
         """Match the next process of the scan. After the last one, send `ScanFinished`."""
-        self._programs.proceed()
+        self._programs.advance_scan()
         if self._is_scanning and self._programs.is_done:
             self._is_scanning = False
             # A list that has changed during the scan must be known before the scan's result.

@@ -54,12 +54,12 @@ class Keep:
         if node is not None and self.node_uid:
             end: datetime | None = later(self.until, -node.skew)
         else:
-            end = self.waiting(node, now, uptime)
+            end = self.unwritten_end(node, now, uptime)
         if end is None:
             return {}
         return {uid: end - timedelta(seconds=seconds_earlier) for uid, seconds_earlier in self.authors}
 
-    def waiting(self, node: NodeState | None, now: datetime, uptime: float) -> datetime | None:
+    def unwritten_end(self, node: NodeState | None, now: datetime, uptime: float) -> datetime | None:
         """Return the end time that still has to be written to this Node; None if there is none.
 
         The time is by the host's present clock. A time in the past means that the keep is cancelled.

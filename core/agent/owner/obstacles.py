@@ -106,7 +106,7 @@ class Desk:
     lacks_network_hook: bool = False
 
     @property
-    def waits(self) -> bool:
+    def waits_for_absence(self) -> bool:
         """Whether the Node opens only when its owner is away."""
         return self.node is not None and self.node.away_for is not None
 
@@ -139,12 +139,12 @@ def _owner_warnings(desk: Desk) -> Iterator[str]:
     node = desk.node
     if node is None:
         return
-    absence_ends_hold = node.hold is RequestCause.PRESENCE and desk.waits
+    absence_ends_hold = node.hold is RequestCause.PRESENCE and desk.waits_for_absence
     if node.is_kept(desk.now):
         yield "the owner keeps this host, so it is not lent; `5spot-agent request --cancel` ends that"
     elif node.hold is not None and not absence_ends_hold:
         yield "this host was taken back, so it is not lent; `5spot reclaim status` says until when"
-    if desk.waits:
+    if desk.waits_for_absence:
         for entry in desk.matches:
             yield f"the host is not lent while {entry} runs; if that is all day, list a narrower entry"
 
@@ -153,10 +153,12 @@ def _session_warnings(desk: Desk) -> Iterator[str]:
     """Yield a warning for each session whose screen lock the agent may never see.
 
     With `onUnlock`, such a session keeps the host from being lent, or its unlock does not give the host back.
-    `desk.waits` means that a loan waits for the owner's absence (`awayFor`).
+    `desk.waits_for_absence` means that a loan waits for the owner's absence (`awayFor`).
     """
     consequence = (
-        "the host is lent only after a logout" if desk.waits else "an unlock does not give the host back"
+        "the host is lent only after a logout"
+        if desk.waits_for_absence
+        else "an unlock does not give the host back"
     )
     silent_lockers = [
         locker
@@ -168,7 +170,11 @@ def _session_warnings(desk: Desk) -> Iterator[str]:
         desktop = f"the desktop of uid {session.uid}"
         times = desk.gnome.get(session.uid)
         if sign is not None and session.is_console:
-            until = "is not lent before that user logs out" if desk.waits else "stays lent under that user"
+            until = (
+                "is not lent before that user logs out"
+                if desk.waits_for_absence
+                else "stays lent under that user"
+            )
             yield (
                 f"uid {session.uid} is logged in at the text console, so the host {until}, "
                 f"unless a desktop that was started there reports a lock; {_PAGE}"

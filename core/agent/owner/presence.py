@@ -12,7 +12,7 @@ import attrs
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.protocol.features import AWAY_FOR
-from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, OwnerReport, of_feature
+from fivespot.core.protocol.heartbeat import EMPTY_HEARTBEAT, Heartbeat, OwnerReport, of_feature
 
 LEAST_ABSENCE: Final = 10
 """Seconds. A shorter `awayFor` counts as this, so that a restless program cannot flood the API server."""
@@ -70,7 +70,7 @@ class Presence:
         the controller asks, so that the cluster does not learn the owner's hours.
         """
         if node is None or node.away_for is None or node.wanted_until is None:
-            return NO_WORDS
+            return EMPTY_HEARTBEAT
         if not node.is_asked(at):
             return answer(away=False)
         away = self.absence(now) >= needed_absence(node.away_for.seconds)

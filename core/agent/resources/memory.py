@@ -136,7 +136,7 @@ def pods_limit(room: Room, pods: MemoryUsage, current: int | None, peak: int = 0
     return limit_below(wanted)
 
 
-def pause(room: Room, pods: MemoryUsage) -> float:
+def seconds_to_next_reading(room: Room, pods: MemoryUsage) -> float:
     """Return the seconds until the next reading is needed, because the memory cannot run out before.
 
     The result is infinite if the pods have no memory to give up.
@@ -151,11 +151,11 @@ def pause(room: Room, pods: MemoryUsage) -> float:
 def bans_swap(room: Room, pods: MemoryUsage) -> bool:
     """Whether to keep the owner's programs out of swap. The kernel would rather swap them than drop cache.
 
-    The ban ends before the memory runs out, and while the memory is not polled closely (`pause` is infinite):
-    then only swap can save a program.
-    A ban sets the swap settings of the owner's control groups to 0.
+    The ban ends before the memory runs out, and while the memory is not polled closely
+    (`seconds_to_next_reading` is infinite): then only swap can save a program. A ban sets the swap settings
+    of the owner's control groups to 0.
     """
-    return room.available > room.reserve // 2 and pause(room, pods) < float("inf")
+    return room.available > room.reserve // 2 and seconds_to_next_reading(room, pods) < float("inf")
 
 
 def has_moved(before: Room, now: Room) -> bool:

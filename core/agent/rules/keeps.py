@@ -44,13 +44,13 @@ def undelivered_end(state: AgentState, clocks: Clocks) -> datetime | None:
     A time in the past means that the keep is cancelled.
     """
     keep = state.keeping.keep
-    return None if keep is None else keep.waiting(state.known.node, clocks.now, clocks.uptime)
+    return None if keep is None else keep.unwritten_end(state.known.node, clocks.now, clocks.uptime)
 
 
 def own_end(state: AgentState, clocks: Clocks) -> datetime | None:
     """Return until when the owner keeps the host, whether a Node has that end or not; None without a keep."""
     keep = state.keeping.keep
-    until = None if keep is None else keep.waiting(None, clocks.now, clocks.uptime)
+    until = None if keep is None else keep.unwritten_end(None, clocks.now, clocks.uptime)
     return until if until is not None and clocks.now < until else None
 
 

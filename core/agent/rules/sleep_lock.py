@@ -27,7 +27,7 @@ from fivespot.core.agent.rules.watch import presence_now
 from fivespot.core.agent.state import AgentState, Clocks, SleepLock, StepResult
 from fivespot.core.instant import later
 from fivespot.core.protocol.features import KEEP_AWAKE
-from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, of_feature
+from fivespot.core.protocol.heartbeat import EMPTY_HEARTBEAT, Heartbeat, of_feature
 from fivespot.core.protocol.node_metadata import LEASE
 
 _CHECK_INTERVAL: Final = 5.0
@@ -160,7 +160,7 @@ def awaits_logind(state: AgentState) -> bool:
 def heartbeat_part(state: AgentState) -> Heartbeat:
     """Return what a heartbeat says about `keepAwake`."""
     if lock_end(state.node) is None:
-        return NO_WORDS
+        return EMPTY_HEARTBEAT
     return of_feature(KEEP_AWAKE, works=state.lock.state is not Sleep.REFUSED)
 
 

@@ -11,7 +11,7 @@ from fivespot.core.agent.owner.waking import next_alarm
 from fivespot.core.agent.rules.keeps import node_with_keep
 from fivespot.core.agent.state import AgentState, Clocks, StepResult, WakeTimer
 from fivespot.core.protocol.features import WAKE_UP
-from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat, of_feature
+from fivespot.core.protocol.heartbeat import EMPTY_HEARTBEAT, Heartbeat, of_feature
 from fivespot.core.retry import doubling_delay
 
 _FIRST_RETRY: Final = 10.0
@@ -75,7 +75,9 @@ def heartbeat_part(state: AgentState) -> Heartbeat:
 
     It does not wait for a `SetTimer` in flight, because no loan depends on the timer.
     """
-    return of_feature(WAKE_UP, works=not timer_problem(state)) if _node_wants_timer(state) else NO_WORDS
+    return (
+        of_feature(WAKE_UP, works=not timer_problem(state)) if _node_wants_timer(state) else EMPTY_HEARTBEAT
+    )
 
 
 def _node_wants_timer(state: AgentState) -> bool:

@@ -47,7 +47,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     request = reclaims.request_on(value_of(joined))
     requested = None
     stale = None
-    if request is not None and reclaims.is_awaited(machine):
+    if request is not None and reclaims.accepts_request(machine):
         if reclaims.is_stale(request, machine, capi_view):
             stale = request
         else:

@@ -43,7 +43,7 @@ def _reference_for_status(
     plan: Plan, view: CapiMachineView | DependentView | None, stored: ObjectReference | None
 ) -> ObjectReference | None:
     """Return the new reference in status to one object. If the object was not read, keep the stored one."""
-    if plan.clear:
+    if plan.nothing_exists:
         return None
     if view is None:
         return stored
@@ -54,7 +54,7 @@ def _reference_for_status(
 
 def _provider_id(plan: Plan, capi: CapiMachineView | None, stored: str | None) -> str | None:
     """Return the new `status.providerID`: the Machine's, none after a removal, or else the stored one."""
-    if plan.clear:
+    if plan.nothing_exists:
         return None
     return (capi.provider_id or None) if capi else stored
 

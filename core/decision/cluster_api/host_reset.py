@@ -43,7 +43,7 @@ def reset_condition(context: CapiContext, plan: Plan) -> ConditionState | None:
     if not context.machine.metadata.deleting:
         return None
     # The ScheduledMachine is being deleted, so this is the last chance to warn.
-    if plan.clear and (returned := _returned_node(context)):
+    if plan.nothing_exists and (returned := _returned_node(context)):
         return _reset_missed(context, returned.name)
     if plan_deletes and node is None:
         return _reset_in_doubt(context)

@@ -72,7 +72,7 @@ def _store_reclaim_of_orphaned_node(context: CapiContext) -> Decision | None:
     node = orphaned_node.orphan_awaited_by_owner(context)
     status = context.status
     request = reclaims.request_on(node)
-    if node is None or request is None or not reclaims.is_awaited(context.machine):
+    if node is None or request is None or not reclaims.accepts_request(context.machine):
         return None
     lent = context.target.up or is_lent(status)
     if not lent or context.machine.metadata.deleting or reclaims.may_be_handled(request, status.reclaim):
@@ -100,7 +100,7 @@ def node_to_stop(context: CapiContext) -> NodeView | None:
     return context.joined if lent and context.is_due_back_now else None
 
 
-def needs_proof(context: CapiContext) -> bool:
+def needs_live_machine_read(context: CapiContext) -> bool:
     """Whether the caller must read the Machine from the API server before it calls `node_to_stop`.
 
     The Node may only seem orphaned: our cache lacks a Machine that a user has created under the same name,

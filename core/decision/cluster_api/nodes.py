@@ -19,7 +19,7 @@ from fivespot.core.decision.observation import (
 )
 
 
-def tokens_for(machine: MachineView, capi: CapiMachineView | None, former_provider_id: str) -> set[str]:
+def node_lookup_keys(machine: MachineView, capi: CapiMachineView | None, former_provider_id: str) -> set[str]:
     """Return the keys by which to look up the past, present and future Nodes of a machine.
 
     These are Node names, provider ids, and the machine's own name in the forms of `names_of`.
@@ -28,14 +28,14 @@ def tokens_for(machine: MachineView, capi: CapiMachineView | None, former_provid
     CAPI Machine.
     """
     status = machine.status
-    tokens = {*names_of(machine.metadata), status.provider_id or "", former_provider_id}
+    lookup_keys = {*names_of(machine.metadata), status.provider_id or "", former_provider_id}
     reclaimed_node = status.reclaim.node if status.reclaim else None
     for node in (status.node_ref, status.last_node, reclaimed_node):
         if node is not None:
-            tokens.add(node.name)
+            lookup_keys.add(node.name)
     if capi is not None:
-        tokens.update((capi.provider_id, capi.node_name))
-    return tokens - {""}
+        lookup_keys.update((capi.provider_id, capi.node_name))
+    return lookup_keys - {""}
 
 
 def find_nodes(

@@ -201,7 +201,7 @@ def _with_new_result(obs: Observation, capi: CapiMachineView | None, check: Spec
     return check
 
 
-def is_news(result: SpecCheck, machine: MachineView) -> bool:
+def is_unstored_result(result: SpecCheck, machine: MachineView) -> bool:
     """Whether the result of a dry run is about the present spec, and status does not have it yet.
 
     The controller keeps a result in memory only for as long as this is true.

@@ -13,7 +13,7 @@ def cordoned_by_us(context: ReconcileContext, node: NodeView) -> bool:
 
     Only such a cordon may be lifted again. Any other may be an administrator's.
     """
-    return node.annotations.get(CORDONED_BY) == context.mark
+    return node.annotations.get(CORDONED_BY) == context.machine_key
 
 
 def cordon(context: ReconcileContext, node: NodeView) -> tuple[Cordon, ...]:
@@ -23,7 +23,7 @@ def cordon(context: ReconcileContext, node: NodeView) -> tuple[Cordon, ...]:
     """
     if node.unschedulable:
         return ()
-    return (Cordon(node=node.name, resource_version=node.resource_version, mark=context.mark),)
+    return (Cordon(node=node.name, resource_version=node.resource_version, mark=context.machine_key),)
 
 
 def uncordon(context: ReconcileContext, node: NodeView) -> tuple[Uncordon, ...]:
@@ -51,4 +51,4 @@ def lifted_cordon_events(context: ReconcileContext, node: NodeView) -> tuple[Eve
 
 def cordon_lifted(context: ReconcileContext, node: NodeView) -> Event:
     """Return the Warning that the controller lifts its cordon."""
-    return Event(reasons.CORDON_LIFTED, messages.cordon_lifted(node.name, context.mark))
+    return Event(reasons.CORDON_LIFTED, messages.cordon_lifted(node.name, context.machine_key))

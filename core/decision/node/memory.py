@@ -14,7 +14,7 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plan import ConditionState
 from fivespot.core.names import MEMORY_PRESSURE, MEMORY_TAINT
 from fivespot.core.protocol import keys
-from fivespot.core.protocol.heartbeat import NO_WORDS, Heartbeat
+from fivespot.core.protocol.heartbeat import EMPTY_HEARTBEAT, Heartbeat
 
 _TAINT: Final = NodeTaint(key=MEMORY_TAINT, effect=TaintEffect.NO_SCHEDULE)
 
@@ -95,4 +95,4 @@ def _trusts_agent_reports(context: ReconcileContext) -> bool:
 
 def _heartbeat(node: NodeView) -> Heartbeat:
     """Return the agent's heartbeat from the Node's annotation; one that reports nothing if there is none."""
-    return keys.HEARTBEAT.on(node) or NO_WORDS
+    return keys.HEARTBEAT.on(node) or EMPTY_HEARTBEAT

@@ -47,7 +47,7 @@ class Ends:
         return ""
 
     @property
-    def by_owner(self) -> str:
+    def ends_clause(self) -> str:
         """`owner_condition_text` after "when" or "at", to complete the words "this ends"; or empty."""
         if self.absence:
             return f"when {self.owner_condition_text}"

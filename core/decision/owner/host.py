@@ -35,7 +35,7 @@ SILENT: Final = HostReport()
 
 def last_report(machine: MachineView, now: datetime) -> HostReport:
     """Return the last known report, rebuilt from status, for a Node that cannot be read."""
-    kept_until = stored_keeping(machine)
+    kept_until = stored_kept_until(machine)
     if kept_until is not None and now >= kept_until:
         kept_until = None
     intent = machine.intent
@@ -44,7 +44,7 @@ def last_report(machine: MachineView, now: datetime) -> HostReport:
     return HostReport(kept_until=kept_until, waiting=why)
 
 
-def stored_keeping(machine: MachineView) -> datetime | None:
+def stored_kept_until(machine: MachineView) -> datetime | None:
     """Return the end of the owner's `request --until` according to status; None without one.
 
     Release 0.4.0 stored it in `nextTransition`, and only while the keep decided the target.

@@ -76,7 +76,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     lent_since = _lent_since(obs, node, now)
     # On a closed Node, the owner has the host. So a request starts no hold, and only ends pods.
     request = reclaims.request_on(node) if lent_since is not None else None
-    requested = request if reclaims.is_awaited(machine) else None
+    requested = request if reclaims.accepts_request(machine) else None
     # Without any answer of the provider, a Node stays open only if we have opened it.
     untainted = node is not None and not has_taint(node)
     opened_by_us = untainted and node is not None and keys.LENT_SINCE.on(node) is not None

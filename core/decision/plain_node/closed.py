@@ -31,7 +31,7 @@ def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason:
         plan,
         groups=groups_of(*plan.groups, best_effort(*pod_endings)),
         disturbed=disturbed,
-        remedy=cordon_stays(context.mark) if steps.has_our_cordon(node) else "",
+        remedy=cordon_stays(context.machine_key) if steps.has_our_cordon(node) else "",
         if_stalled=disturbed.message if unwanted and disturbed is not None else "",
         wakes=(*plan.wakes, *wakes),
     )

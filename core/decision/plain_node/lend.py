@@ -173,7 +173,7 @@ def _report_missing_or_refused_node(context: PlainContext) -> Plan:
     else:
         still_open = messages.STILL_OPEN if context.keeps_host else ""
         plan = _report_only(context, Existence.FAILING, reason, still_open + message)
-    plan = attrs.evolve(plan, groups=groups_of(drop_finalizer(context)), clear=True)
+    plan = attrs.evolve(plan, groups=groups_of(drop_finalizer(context)), nothing_exists=True)
     return plan if context.keeps_host else _with_hold(context, plan)
 
 
@@ -195,7 +195,7 @@ def _clean_up_for_deletion(context: PlainContext, node: NodeView) -> Plan:
         groups=groups_of(
             best_effort(*removal), required(*steps.leave(context, node)), drop_finalizer(context)
         ),
-        clear=True,
+        nothing_exists=True,
         disturbed=pods.condition_of(context, node),
         reclaim=context.status.reclaim,
         last_node=context.status.last_node,

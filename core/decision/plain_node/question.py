@@ -16,7 +16,7 @@ from fivespot.core.decision.want.verdict import OVERDUE, Verdict, announced_end,
 from fivespot.core.instant import format_instant, later
 from fivespot.core.protocol import keys
 from fivespot.core.protocol.features import AWAY_FOR
-from fivespot.core.protocol.heartbeat import NO_WORDS
+from fivespot.core.protocol.heartbeat import EMPTY_HEARTBEAT
 from fivespot.core.protocol.keys import NodeStep
 
 
@@ -57,7 +57,7 @@ def _is_heartbeat_outdated(
     context: ReconcileContext, node: NodeView, step: NodeStep, *, away_for: str | None, will_ask: bool
 ) -> bool:
     """Whether the step has to remove the heartbeat: a reply counts only for its own ask."""
-    beat = keys.HEARTBEAT.on(node) or NO_WORDS
+    beat = keys.HEARTBEAT.on(node) or EMPTY_HEARTBEAT
     if will_ask:
         ask_changes = not is_asked(node, context.now) or away_for != node.annotations.get(names.AWAY_FOR)
     else:

@@ -207,8 +207,8 @@ def _claim_annotations(
         **about_pods,
         names.WAKE_AT: wake_at_value(context, node, waits_for_owner=waits_for_owner),
         names.RECHECK_AT: recheck_at_value(context),
-        names.CLAIMED_BY: context.mark,
+        names.CLAIMED_BY: context.machine_key,
         names.LENT_SINCE: format_instant(context.lent_since) if context.lent_since is not None else None,
-        names.CORDONED_BY: context.mark if has_cordon_after else None,
+        names.CORDONED_BY: context.machine_key if has_cordon_after else None,
         names.RECLAIM_HOLD: None if context.keeps_host else copy_for_host(context, reclaim_record(context)),
     }

@@ -6,7 +6,7 @@ import attrs
 
 from fivespot.core.decision.observation import MachineView
 from fivespot.core.decision.owner.ends import ends_of_hold
-from fivespot.core.decision.owner.host import stored_keeping
+from fivespot.core.decision.owner.host import stored_kept_until
 from fivespot.core.decision.reclaim.request import held, in_progress
 from fivespot.core.errors import FivespotError
 from fivespot.core.instant import format_instant
@@ -25,7 +25,7 @@ class ReclaimedMachine:
         until: when `rejoinAfter` ends the hold; None if it does not.
         next_window: whether the provider's next window ends the hold.
         ends: when the owner's absence or keep ends the hold, in words; empty if neither does.
-        owner_event: the text of `ends` without its leading `when` or `at`, for a table.
+        owner_condition_text: the text of `ends` without its leading `when` or `at`, for a table.
         kept_until: the end of a `request --until` that may outlast the hold.
         release: the value of the annotation that releases the machine.
         running_pods: pods that end only with the reset of the host.
@@ -41,7 +41,7 @@ class ReclaimedMachine:
     running_pods: tuple[str, ...] = ()
     next_window: bool = False
     ends: str = ""
-    owner_event: str = ""
+    owner_condition_text: str = ""
     kept_until: datetime | None = None
 
 
@@ -52,7 +52,7 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
     if stored is None or stored.observed_at is None or not (in_progress(stored) or held(stored)):
         return None
     ends = ends_of_hold(machine, stored.reason)
-    kept_until = stored_keeping(machine)
+    kept_until = stored_kept_until(machine)
     keep_end_suffix = f" ({format_instant(kept_until)})" if kept_until is not None and ends.keeping else ""
     only_keep_ends_hold = ends.keeping and not (ends.at or ends.next_window)
     return ReclaimedMachine(
@@ -64,8 +64,8 @@ def reclaimed(machine: MachineView) -> ReclaimedMachine | None:
         until=ends.at,
         running_pods=stored.running_pods or (),
         next_window=ends.next_window,
-        ends=ends.by_owner + keep_end_suffix,
-        owner_event=ends.owner_condition_text + keep_end_suffix,
+        ends=ends.ends_clause + keep_end_suffix,
+        owner_condition_text=ends.owner_condition_text + keep_end_suffix,
         kept_until=None if only_keep_ends_hold else kept_until,
         release=format_instant(stored.observed_at),
     )

@@ -84,7 +84,7 @@ def may_be_handled(request: Request, stored: Reclaim | None) -> bool:
     return request.at is None or request.at <= held_at
 
 
-def is_awaited(machine: MachineView) -> bool:
+def accepts_request(machine: MachineView) -> bool:
     """Whether a request can start a reclaim: the machine honours requests, and has no reclaim or hold."""
     stored = machine.status.reclaim
     return machine.intent.reclaim_enabled and not (in_progress(stored) or held(stored))
@@ -92,7 +92,7 @@ def is_awaited(machine: MachineView) -> bool:
 
 def is_requested(machine: MachineView, node: NodeView | None) -> bool:
     """Whether the Node has a request that can start a reclaim if the machine exists."""
-    return is_awaited(machine) and request_on(node) is not None
+    return accepts_request(machine) and request_on(node) is not None
 
 
 def received_at(machine: MachineView, node: NodeView, now: datetime) -> datetime | None:

@@ -208,7 +208,7 @@ def _child_reachable(sources: Sources) -> ConditionState | None:
     context = sources.context
     if (lost := context.obs.access_lost) is not None:
         return ConditionState("Unknown", lost.reason, lost.why)
-    if sources.plan.clear:
+    if sources.plan.nothing_exists:
         # Report missing access before the next window.
         fault = context.no_access if context.may_join and sources.findings.has_cluster else None
         return ConditionState("Unknown", fault.reason, fault.why) if fault else None
@@ -229,7 +229,7 @@ def _reclaim_honoured(sources: Sources) -> ConditionState | None:
     """
     request = sources.context.request
     machine = sources.context.machine
-    if request is None or machine.intent.reclaim_enabled or sources.plan.clear:
+    if request is None or machine.intent.reclaim_enabled or sources.plan.nothing_exists:
         return None
     if reclaims.in_progress(machine.status.reclaim) or reclaims.held(machine.status.reclaim):
         return None
@@ -239,11 +239,11 @@ def _reclaim_honoured(sources: Sources) -> ConditionState | None:
 
 def _node_tainted(sources: Sources) -> ConditionState | None:
     plan = sources.plan
-    return None if plan.clear or plan.taints is None else plan.taints.condition
+    return None if plan.nothing_exists or plan.taints is None else plan.taints.condition
 
 
 def _agent_projected(sources: Sources) -> ConditionState | None:
-    return None if sources.plan.clear else agent_condition(sources.context)
+    return None if sources.plan.nothing_exists else agent_condition(sources.context)
 
 
 def _host_unique(sources: Sources) -> ConditionState | None:
@@ -276,7 +276,7 @@ def _override_valid(sources: Sources) -> ConditionState | None:
 
 def _node_is_read(sources: Sources) -> bool:
     """Whether the Node was read, or nothing exists. Only then may a condition about the Node be removed."""
-    return sources.plan.clear or isinstance(sources.context.node, Present)
+    return sources.plan.nothing_exists or isinstance(sources.context.node, Present)
 
 
 def _pods_are_read(sources: Sources) -> bool:
@@ -311,14 +311,14 @@ _TABLE: Final = (
     _Row(
         reasons.NODE_TAINTED,
         _node_tainted,
-        is_removed=lambda sources: sources.plan.clear or sources.plan.taints is not None,
+        is_removed=lambda sources: sources.plan.nothing_exists or sources.plan.taints is not None,
     ),
     _Row(
         reasons.AGENT_PROJECTED,
         _agent_projected,
         is_removed=_node_is_read,
     ),
-    _Row(reasons.CHILD_CLUSTER_REACHABLE, _child_reachable, is_removed=attrgetter("plan.clear")),
+    _Row(reasons.CHILD_CLUSTER_REACHABLE, _child_reachable, is_removed=attrgetter("plan.nothing_exists")),
     _Row(reasons.RECLAIM_HONOURED, _reclaim_honoured, is_removed=_node_is_read, warns=True),
     _Row(reasons.HOST_UNIQUE, _host_unique),
     # Only the answer to a write shows whether the server stores all fields again.

@@ -22,7 +22,7 @@ from fivespot.core.decision.plan import ConditionState, Findings, Plan
 from fivespot.core.decision.record.keeping import next_record
 from fivespot.core.decision.status.conditions import Sources, conditions_of
 from fivespot.core.decision.status.progress import stalls_at
-from fivespot.core.decision.status.return_deadline import return_of
+from fivespot.core.decision.status.return_deadline import return_deadline_of
 from fivespot.core.decision.want import verdict as verdicts
 from fivespot.core.decision.want.target import offer_of
 from fivespot.core.instant import later
@@ -66,7 +66,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
     ready = phase == Phase.ACTIVE.value and _node_ready(context, plan)
     upcoming = _next_changes(context)
     message = _status_message(context, plan, findings)
-    due_back = return_of(context, node_stays=findings.node_stays)
+    due_back = return_deadline_of(context, node_stays=findings.node_stays)
     agent = agent_readiness(context)
     plan, pressure_at = with_node_that_takes_no_pods(context, plan)
     ready_condition = ConditionState("True" if ready else "False", plan.reason, message or "")
@@ -136,7 +136,7 @@ def _status_message(context: ReconcileContext, plan: Plan, findings: Findings) -
     # An override `off` needs no mention: the message of a removal contains it already.
     ending = f"; {context.target.why}" if context.target.is_override_on else plan.remedy
     message = f"{plan.message}{ending}"
-    if plan.clear and findings.host_reset is not None:
+    if plan.nothing_exists and findings.host_reset is not None:
         return f"{findings.host_reset.message}; {message}"
     return message
 
@@ -206,7 +206,7 @@ def _applied_taints(plan: Plan, stored: ScheduledMachineStatus) -> tuple[Taint, 
     """Return the new `status.appliedNodeTaints`: the plan's, none if nothing exists, else the stored ones."""
     if plan.taints is not None:
         return plan.taints.applied
-    return () if plan.clear else stored.applied_node_taints
+    return () if plan.nothing_exists else stored.applied_node_taints
 
 
 def _next_changes(context: ReconcileContext) -> _NextChanges:

@@ -39,7 +39,7 @@ class Return:
 _NOT_DUE: Final = Return()
 
 
-def return_of(context: ReconcileContext, *, node_stays: bool = False) -> Return:
+def return_deadline_of(context: ReconcileContext, *, node_stays: bool = False) -> Return:
     """Return when the host is due back, and whether it is late.
 
     `node_stays` says that a Node is still in the cluster although its Machine is gone. The host then counts

@@ -8,7 +8,7 @@ from zoneinfo import ZoneInfo
 from fivespot.core.schedule.calendar_end import NOTICE
 from fivespot.core.text import warning
 from fivespot.core.tools.calendar.events import CalendarEvent, EventCalendar
-from fivespot.core.tools.calendar.intervals import span
+from fivespot.core.tools.calendar.intervals import interval_of_days
 from fivespot.core.tools.calendar.origin import Days
 
 _DAY: Final = timedelta(days=1)
@@ -97,7 +97,7 @@ def _has_events(calendar: EventCalendar, year: int) -> bool:
 
     An event that only runs over from the December before does not show that the file covers the year.
     """
-    begins, ends = span(date(year, 1, 1), date(year, 12, 31), calendar.zone)
+    begins, ends = interval_of_days(date(year, 1, 1), date(year, 12, 31), calendar.zone)
     return any(
         event.start < ends and (event.start >= begins or event.end >= ends) for event in calendar.events
     )

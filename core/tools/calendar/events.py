@@ -13,7 +13,15 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule import TIME_BASED
 from fivespot.core.text import one_line
 from fivespot.core.tools.calendar.hours import DAY_MINUTES, Hours, Shape, change, minute_of, overrides, window
-from fivespot.core.tools.calendar.intervals import Interval, clipped, days, differences, gaps, merged, span
+from fivespot.core.tools.calendar.intervals import (
+    Interval,
+    clipped,
+    days,
+    differences,
+    gaps,
+    interval_of_days,
+    merged,
+)
 
 _ALL_DAY: Final[Hours] = (0, DAY_MINUTES)
 _MORNING: Final = 9 * 60
@@ -55,7 +63,7 @@ class EventCalendar:
 
     def known(self) -> Interval:
         """Return the interval that the calendar covers: from the start of `first` to the end of `last`."""
-        return span(self.first, self.last, self.zone)
+        return interval_of_days(self.first, self.last, self.zone)
 
     def open(self) -> list[Interval]:
         """Return when a schedule that depends on the events alone is open, within `known()`."""
@@ -143,7 +151,7 @@ def _events_by_day(calendar: EventCalendar) -> Mapping[date, list[CalendarEvent]
 
 def _open_windows(day: date, events: list[CalendarEvent], calendar: EventCalendar) -> Shape:
     """Return the open windows of a day that has these events, in minutes after local midnight."""
-    begins, ends = span(day, day, calendar.zone)
+    begins, ends = interval_of_days(day, day, calendar.zone)
     shown = _describe_events(events, calendar.zone)
 
     def minute(edge: datetime) -> int:

@@ -69,7 +69,7 @@ def days(first: date, last: date) -> Iterable[date]:
     return map(date.fromordinal, range(first.toordinal(), last.toordinal() + 1))
 
 
-def span(first: date, last: date, zone: ZoneInfo) -> Interval:
+def interval_of_days(first: date, last: date, zone: ZoneInfo) -> Interval:
     """Return the interval from the start of the day `first` to the end of `last`, in a zone."""
     begins, ends = (
         datetime(day.year, day.month, day.day, tzinfo=zone) for day in (first, last + timedelta(days=1))

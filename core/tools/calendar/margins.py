@@ -6,7 +6,7 @@ from typing import Final
 import attrs
 
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.tools.calendar.intervals import Interval, clipped, days, gaps, merged, span
+from fivespot.core.tools.calendar.intervals import Interval, clipped, days, gaps, interval_of_days, merged
 from fivespot.core.tools.calendar.sessions import SessionCalendar
 
 REACH: Final = timedelta(days=2)
@@ -62,7 +62,7 @@ def around_sessions(calendar: SessionCalendar, margins: Margins, *, active: bool
         nearby_sessions = (
             session for other in days(day - REACH, day + REACH) for session in sessions.get(other, ())
         )
-        whole_day = span(day, day, zone)
+        whole_day = interval_of_days(day, day, zone)
         with_margins = clipped(merged(map(margins.around, nearby_sessions)), *whole_day)
         opens = with_margins if active else gaps(with_margins, *whole_day)
         if opens:

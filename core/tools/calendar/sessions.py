@@ -12,7 +12,14 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule import CAPITAL_MARKETS
 from fivespot.core.schedule.grammar import DAY_NAMES
 from fivespot.core.tools.calendar.hours import DAY_MINUTES, Hours, Shape, change, minute_of, overrides, window
-from fivespot.core.tools.calendar.intervals import Interval, clipped, days, differences, merged, span
+from fivespot.core.tools.calendar.intervals import (
+    Interval,
+    clipped,
+    days,
+    differences,
+    interval_of_days,
+    merged,
+)
 
 _SHOWN: Final = 5
 
@@ -39,9 +46,9 @@ class SessionCalendar:
         It ends early if sessions begin on the evening before their day: the unknown session after the last
         day may then begin on the evening of the last day.
         """
-        start, end = span(self.first, self.last, self.zone)
+        start, end = interval_of_days(self.first, self.last, self.zone)
         times_before_midnight = (
-            span(day, day, self.zone)[0] - opens
+            interval_of_days(day, day, self.zone)[0] - opens
             for day, intervals in self.sessions.items()
             for opens, _ in intervals
         )
@@ -61,7 +68,9 @@ def spec_of_sessions(calendar: SessionCalendar) -> dict[str, Any]:
     """
     shapes = {
         day: tuple(
-            sorted(hours_of(day, interval, calendar.zone) for interval in calendar.sessions.get(day, ()))
+            sorted(
+                session_minutes(day, interval, calendar.zone) for interval in calendar.sessions.get(day, ())
+            )
         )
         for day in days(calendar.first, calendar.last)
     }
@@ -80,7 +89,7 @@ def spec_of_sessions(calendar: SessionCalendar) -> dict[str, Any]:
     return spec
 
 
-def hours_of(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
+def session_minutes(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
     """Return start and end of a session of `day`, in minutes after local midnight.
 
     Raises:
@@ -93,7 +102,7 @@ def hours_of(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
     def minute(edge: datetime) -> int:
         """Return a local time in minutes after the midnight of its own date."""
         # In some zones the clock skips midnight, so the day begins at 01:00.
-        begins, _ = span(edge.date(), edge.date(), zone)
+        begins, _ = interval_of_days(edge.date(), edge.date(), zone)
         return 0 if edge == begins else minute_of(day, edge, shown)
 
     start, end = ((edge.date() - day).days * DAY_MINUTES + minute(edge) for edge in local)

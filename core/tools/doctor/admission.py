@@ -66,7 +66,9 @@ def enforcement(
     return warnings or [ok(subject, f"enforced: {listed(names)}")]
 
 
-def begun(shipped: Iterable[ShippedPolicy], found: Iterable[Mapping[str, Any]]) -> list[ShippedPolicy]:
+def partly_installed(
+    shipped: Iterable[ShippedPolicy], found: Iterable[Mapping[str, Any]]
+) -> list[ShippedPolicy]:
     """Return the shipped policies that are at least partly installed: `found` has a policy or binding.
 
     If the policies are optional in a cluster, `doctor` checks only these.

@@ -13,12 +13,12 @@ from fivespot.core.decision.knowledge import Present, Unknown
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.messages import paused
 from fivespot.core.decision.observation import ClusterView, MachineView, Observation
-from fivespot.core.decision.owner.host import stored_keeping
+from fivespot.core.decision.owner.host import stored_kept_until
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.decision.reclaim.manual import ReclaimedMachine, reclaimed, release_command
 from fivespot.core.decision.status import messages
 from fivespot.core.decision.status.judge import MachineTrouble, judge, trouble
-from fivespot.core.decision.status.return_deadline import return_of
+from fivespot.core.decision.status.return_deadline import return_deadline_of
 from fivespot.core.decision.want.verdict import OVERDUE
 from fivespot.core.decision.ways import Way, way_of
 from fivespot.core.instant import format_instant, later
@@ -127,7 +127,7 @@ def _troubles(fleet_machine: Machine, providers: Providers, now: datetime) -> It
             yield trouble(reasons.STATUS_OUTDATED, f"the controller has not handled this yet: {change}")
     # A status has a deadline only after the controller has seen that the host is due back.
     if is_lent(machine.status) and machine.status.return_deadline is None:
-        host_return = return_of(context)
+        host_return = return_deadline_of(context)
         if host_return.condition is not None and host_return.deadline is not None:
             yield trouble(
                 reasons.LENT_TOO_LONG, messages.lent_too_long(host_return.deadline, messages.STILL_LENT)
@@ -167,7 +167,7 @@ def _unhandled_change(context: ReconcileContext) -> str:
     """
     target = context.target
     answered_at = context.verdict.last_transition
-    kept_until = stored_keeping(context.machine) if context.status.decided_by in _OF_OWNER else None
+    kept_until = stored_kept_until(context.machine) if context.status.decided_by in _OF_OWNER else None
     if kept_until is not None and later(kept_until, OVERDUE) <= context.now:
         return f"the owner's request has ended at {format_instant(kept_until)}"
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)

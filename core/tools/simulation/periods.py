@@ -39,7 +39,7 @@ def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[An
     if logic is None or prediction is None or prediction.active is None:
         return
     active = prediction.active
-    start = Forecast(members, at, back=True).change(logic, active) or at
+    start = Forecast(members, at, searches_past=True).change(logic, active) or at
     for _ in range(_MOST):
         end = Forecast(members, max(start, at)).change(logic, active)
         yield AnswerPeriod(active=active, start=start, end=end)

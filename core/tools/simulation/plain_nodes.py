@@ -16,7 +16,7 @@ from fivespot.core.decision.node.agent_readiness import OWNER_UNSEEN
 from fivespot.core.decision.node.agent_setup import agent_file
 from fivespot.core.decision.observation import FoundTaint, MachineView, NodeView
 from fivespot.core.decision.owner.ends import ends_of_hold
-from fivespot.core.decision.owner.host import stored_keeping
+from fivespot.core.decision.owner.host import stored_kept_until
 from fivespot.core.decision.phase import Phase
 from fivespot.core.decision.plain_node.consent import LEFT_ALONE
 from fivespot.core.decision.plain_node.steps import TAINT
@@ -105,7 +105,7 @@ def _kept_until(machine: MachineView) -> datetime | None:
     """
     hold = reclaimed(machine)
     latest = later(hold.since, LONGEST_KEEP) if hold and ends_of_hold(machine, hold.reason).keeping else None
-    return stored_keeping(machine) or latest
+    return stored_kept_until(machine) or latest
 
 
 def by_node(machines: Iterable[Machine]) -> list[list[Machine]]:

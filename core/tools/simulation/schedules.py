@@ -187,7 +187,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         active = self._by_key[key].status.active
         if logic is None or active is None:
             return None
-        return Forecast(self._members[key[1]], now, back=True).change(logic, active)
+        return Forecast(self._members[key[1]], now, searches_past=True).change(logic, active)
 
     def members(self, namespace: str) -> Members:
         """Return the providers that a composite in this namespace can refer to."""

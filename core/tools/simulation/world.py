@@ -196,7 +196,7 @@ class World:
         # A plain Node needs no time for a join.
         return answered_since is None or answered_since <= cutoff or bool(place.same_node)
 
-    def seen_by(self, place_key: str) -> Known[ProviderView]:
+    def provider_seen_by(self, place_key: str) -> Known[ProviderView]:
         """Return what the provider of a machine publishes now."""
         key = self.places[place_key].provider
         found = self.providers.get(key) if key is not None else None
@@ -340,7 +340,11 @@ class World:
         if fake.owner is not ALWAYS_AWAY:
             fake.run_agent(self.now)
         ports = FakePorts(
-            fake=fake, provider=self.seen_by(place.key), at=self.now, origin=self.start, hosts=self._hosts
+            fake=fake,
+            provider=self.provider_seen_by(place.key),
+            at=self.now,
+            origin=self.start,
+            hosts=self._hosts,
         )
         result = complete(ports.reconciler(self.policy).reconcile(place.key, before, place.memory))
         for decision in ports.stored:

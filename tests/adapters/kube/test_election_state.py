@@ -143,7 +143,7 @@ def test_leader_renews_after_each_period() -> None:
 def test_unknown_outcome_does_not_change_leadership() -> None:
     one = leading(100.0)
     assert isinstance(one.step(102.0, AT), Write)
-    one.doubted()
+    one.require_read()
     assert one.leads_until == 110.0
     assert one.step(102.5, AT) == Read()
     # The write was applied, but this does not show how long leadership lasts.
@@ -157,7 +157,7 @@ def test_conflict_is_followed_by_one_read() -> None:
     one = candidate()
     one.seen(theirs(7, holder=""), 1.0)
     assert isinstance(one.step(1.0, AT), Write)
-    one.doubted()
+    one.require_read()
     assert one.step(1.0, AT) == Read()
     one.seen(theirs(9, holder=""), 1.1)
     assert one.step(1.1, AT) == Wait(3.0)
@@ -400,7 +400,7 @@ class CandidatesAndLease(RuleBasedStateMachine):
             return
         node.waiting_for = None
         if message.answer is None:
-            node.electing.doubted()
+            node.electing.require_read()
         else:
             node.electing.written(message.write, message.answer, self.now(node))
 
@@ -410,7 +410,7 @@ class CandidatesAndLease(RuleBasedStateMachine):
         node = self.nodes[index]
         if node.waiting_for is not None:
             node.waiting_for = None
-            node.electing.doubted()
+            node.electing.require_read()
 
     @rule(index=NODES, skip=st.booleans())
     def a_watch_tells(self, index: int, skip: bool) -> None:

@@ -90,7 +90,7 @@ def test_elector_takes_and_renews_the_lease() -> None:
             it.running(elector)
             await elector.wait_to_lead()
             assert elector.leads()
-            assert elector.left() == 10.0
+            assert elector.seconds_left() == 10.0
             spec = it.leases.writes[0]["spec"]
             assert (spec["holderIdentity"], spec["leaseDurationSeconds"], spec["leaseTransitions"]) == (
                 "a",
@@ -118,7 +118,7 @@ def test_elector_waits_until_leadership_is_wanted() -> None:
             assert it.server.requests == []
             assert not elector.leads()
             with pytest.raises(LeadershipLost, match="never acquired"):
-                elector.left()
+                elector.seconds_left()
 
     run(scenario())
 
@@ -175,7 +175,7 @@ def test_another_holder_ends_leadership_and_is_named() -> None:
             ):
                 await running
             with pytest.raises(LeadershipLost):
-                elector.left()
+                elector.seconds_left()
 
     run(scenario())
 
@@ -225,9 +225,9 @@ def test_renewal_without_a_response_is_read_again() -> None:
             it.leases.before = cut
             await it.pass_time(2)
             await until(lambda: cuts)
-            assert elector.left() == 8.0
+            assert elector.seconds_left() == 8.0
             await it.pass_time(2)
-            await until(lambda: elector.left() == 10.0)
+            await until(lambda: elector.seconds_left() == 10.0)
 
     run(scenario())
 
@@ -342,7 +342,7 @@ def test_fence_refuses_writes_but_not_reads_or_the_lease() -> None:
     async def scenario() -> None:
         async with scene() as it:
             elector = it.elector()
-            it.gateway.fence = elector.left
+            it.gateway.fence = elector.seconds_left
             with pytest.raises(LeadershipLost):
                 await it.gateway.create(CONFIG_MAPS, "ns", {"metadata": {"name": "x"}})
             with pytest.raises(LeadershipLost):

@@ -73,7 +73,7 @@ def test_dirty_key_goes_on_unless_a_more_urgent_key_waits() -> None:
 def test_worker_for_urgent_keys_leaves_the_rest_of_the_work() -> None:
     queue: Queue[str] = Queue()
     queue.add("a", Urgency.NOW)
-    queue.take(0, least=Urgency.NOW)
+    queue.take(0, min_urgency=Urgency.NOW)
     queue.add("a", Urgency.REMOVAL)
     assert not queue.again("a", Urgency.NOW)
     assert queue.again("a")

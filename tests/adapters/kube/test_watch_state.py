@@ -61,7 +61,7 @@ def test_object_without_a_name_is_ignored(body: dict[str, Any]) -> None:
     watching = Watching(whole)
     assert watching.listed([body], "1") == []
     assert watching.event(WatchEvent("ADDED", body)) is None
-    assert watching.fed(body) is None
+    assert watching.apply_own_write(body) is None
     assert (watching.objects, watching.version) == ({}, "1")
 
 
@@ -83,14 +83,14 @@ def test_unserved_kind_empties_the_cache_without_deletions() -> None:
 
 def test_own_write_is_cached_at_once_and_its_event_ignored() -> None:
     watching = listed(obj(1))
-    assert watching.fed(obj(11)) == CacheChange(A, obj(1), obj(11))
+    assert watching.apply_own_write(obj(11)) == CacheChange(A, obj(1), obj(11))
     assert watching.event(WatchEvent("MODIFIED", obj(11))) is None
     assert watching.event(WatchEvent("MODIFIED", obj(12))) == CacheChange(A, obj(11), obj(12))
 
 
 def test_older_events_of_a_written_object_are_ignored() -> None:
     watching = listed(obj(1))
-    watching.fed(obj(15))
+    watching.apply_own_write(obj(15))
     assert watching.event(WatchEvent("MODIFIED", obj(11))) is None
     assert watching.version == "11"
     assert watching.listed([obj(12)], "13") == []
@@ -99,7 +99,7 @@ def test_older_events_of_a_written_object_are_ignored() -> None:
 
 def test_written_object_survives_an_older_list() -> None:
     watching = listed()
-    watching.fed(obj(15))
+    watching.apply_own_write(obj(15))
     assert watching.listed([], "14") == []
     assert watching.objects == {A: obj(15)}
     assert watching.listed([], "16") == [CacheChange(A, obj(15), None)]
@@ -108,15 +108,15 @@ def test_written_object_survives_an_older_list() -> None:
 def test_response_older_than_the_watch_is_dropped() -> None:
     watching = listed(obj(1))
     watching.event(WatchEvent("MODIFIED", obj(20)))
-    assert watching.fed(obj(15)) is None
+    assert watching.apply_own_write(obj(15)) is None
     watching.event(WatchEvent("DELETED", obj(21)))
-    assert watching.fed(obj(15)) is None
+    assert watching.apply_own_write(obj(15)) is None
     assert watching.objects == {}
 
 
 def test_deletion_of_an_earlier_object_keeps_its_successor() -> None:
     watching = listed(obj(1))
-    watching.fed(obj(15, uid="u2"))
+    watching.apply_own_write(obj(15, uid="u2"))
     assert watching.event(WatchEvent("DELETED", obj(14, uid="u1"))) is None
     assert watching.objects == {A: obj(15, uid="u2")}
 
@@ -125,7 +125,7 @@ def test_older_events_do_not_restore_a_deleted_object() -> None:
     watching = listed(obj(1))
     assert watching.remove_gone(A, "u1") == CacheChange(A, obj(1), None)
     assert watching.event(WatchEvent("MODIFIED", obj(11))) is None
-    assert watching.fed(obj(11)) is None
+    assert watching.apply_own_write(obj(11)) is None
     assert watching.listed([obj(11)], "12") == []
     assert watching.event(WatchEvent("DELETED", obj(13))) is None
     assert watching.objects == {}
@@ -146,7 +146,7 @@ def test_forgetting_another_uid_changes_nothing() -> None:
 
 def test_last_event_counts_if_versions_are_not_numbers() -> None:
     watching = listed(obj("x"), version="x")
-    assert watching.fed(obj("b")) == CacheChange(A, obj("x"), obj("b"))
+    assert watching.apply_own_write(obj("b")) == CacheChange(A, obj("x"), obj("b"))
     assert watching.event(WatchEvent("MODIFIED", obj("a"))) == CacheChange(A, obj("b"), obj("a"))
 
 
@@ -204,7 +204,7 @@ class ServerAndCache(RuleBasedStateMachine):
         if name not in self.server:
             item = self.write("ADDED", name, f"u{self.revision}")
             if ours:
-                self.told(self.watching.fed(item))
+                self.told(self.watching.apply_own_write(item))
 
     @rule(name=NAMES, ours=st.booleans())
     def update(self, name: str, ours: bool) -> None:
@@ -224,7 +224,7 @@ class ServerAndCache(RuleBasedStateMachine):
     @precondition(lambda self: self.late)
     @rule()
     def a_late_answer_arrives(self) -> None:
-        self.told(self.watching.fed(self.late.pop(0)))
+        self.told(self.watching.apply_own_write(self.late.pop(0)))
 
     @precondition(lambda self: self.read < len(self.history))
     @rule()

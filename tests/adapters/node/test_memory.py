@@ -55,13 +55,13 @@ def test_limit_follows_the_owner_and_is_restored(
 ) -> None:
     limit = mounted(tmp_path, files | {name: (str(18 * GIB), "")}) / name
     limits = host(tmp_path, 16)
-    limits.hold()
-    assert (int(limit.read_text()) // GIB, limits.hold()) == (14, {})
+    limits.enforce()
+    assert (int(limit.read_text()) // GIB, limits.enforce()) == (14, {})
     limit.write_text(kubelets)
     for available in (10, 6, 12):
         leave(tmp_path, available)
         assert limits.is_outdated()
-        limits.hold()
+        limits.enforce()
         assert (int(limit.read_text()) // GIB, limits.is_outdated()) == (available - 2, False)
     MemoryLimits({}, tmp_path, tmp_path / "own", tmp_path / "cgroup").restore()
     assert (limit.read_text(), list(tmp_path.glob("*.json"))) == (kubelets, [])
@@ -70,10 +70,10 @@ def test_limit_follows_the_owner_and_is_restored(
 def test_borrower_is_limited_until_the_next_process_restores(tmp_path: Path) -> None:
     mount = mounted(tmp_path, BUSY_V2)
     limits = host(tmp_path, 1.5)
-    limits.hold()
+    limits.enforce()
     assert changed(mount, BUSY_V2) == ["kubepods/memory.max", f"{JOB}/memory.max", "owner/memory.swap.max"]
     assert (tmp_path / SHORTAGE).read_text() == "memory-short end=job"
-    assert (limits.is_outdated(), limits.hold()) == (True, {}), "it is written again, but logged once"
+    assert (limits.is_outdated(), limits.enforce()) == (True, {}), "it is written again, but logged once"
     host(tmp_path, 1.5).restore()
     assert (changed(mount, BUSY_V2), (tmp_path / SHORTAGE).exists()) == ([], False)
 
@@ -81,20 +81,20 @@ def test_borrower_is_limited_until_the_next_process_restores(tmp_path: Path) -> 
 def test_pod_that_has_gone_is_forgotten(tmp_path: Path) -> None:
     mount = mounted(tmp_path, BUSY_V2)
     limits = host(tmp_path, 1.5)
-    limits.hold()
+    limits.enforce()
     shutil.rmtree(mount / JOB)
     leave(tmp_path, 3.5)
-    limits.hold()
+    limits.enforce()
     assert (limits.is_outdated(), JOB in (tmp_path / "memory.json").read_text()) == (False, False)
 
 
 def test_closed_node_is_limited_only_while_a_borrower_runs(tmp_path: Path) -> None:
     mount = mounted(tmp_path, BUSY_V2)
     limits = host(tmp_path, 1.5, closed=True)
-    limits.hold()
+    limits.enforce()
     assert len(changed(mount, BUSY_V2)) == 3
     (mount / JOB / "cgroup.procs").write_text("")
-    limits.hold()
+    limits.enforce()
     assert (changed(mount, BUSY_V2), (tmp_path / SHORTAGE).exists()) == ([f"{JOB}/cgroup.procs"], False)
 
 
@@ -116,7 +116,7 @@ def test_only_innermost_groups_without_a_limit_lose_swap(
     }
     mount = mounted(tmp_path, files | swaps | limits | {f"{top}/kubepods/cgroup.procs": ("7", "")})
     (mount / top / "owner/session/without-controller").mkdir()
-    host(tmp_path, 16).hold()
+    host(tmp_path, 16).enforce()
     assert changed(mount, swaps) == [f"{top}/owner/session/{swap}"]
     host(tmp_path, 16).restore()
     assert changed(mount, swaps) == []
@@ -143,17 +143,17 @@ def test_pod_ends_only_in_a_real_shortage(
     (tmp_path / "block/zram0").mkdir(parents=True)
     (tmp_path / "block/zram0/mm_stat").write_text(f"{6 * GIB} {GIB} {2 * GIB} 0 {3 * GIB} 0 0 0 0\n")
     limits = host(tmp_path, 16)
-    limits.hold()
+    limits.enforce()
     (tmp_path / "swaps").write_text(f"Filename Type Size Used Priority\n{swap} partition 8 6 100\n")
     leave(tmp_path, enough, **sizes)
-    limits.hold()
+    limits.enforce()
     assert (limits.words, limit.read_text(), limits.is_outdated()) == ("", "max", False)
     leave(tmp_path, enough - 0.5, **sizes)
     assert limits.is_outdated()
-    limits.hold()
+    limits.enforce()
     assert (limits.words, limit.read_text()) == ("memory-short end=job", "max")
     leave(tmp_path, enough - 0.5, **sizes | {"SwapTotal": sizes.get("SwapTotal", 1) + 1})
-    limits.hold()
+    limits.enforce()
     assert int(limit.read_text()) < 2 * GIB
 
 
@@ -165,7 +165,7 @@ def desktop(folder: Path) -> tuple[MemoryLimits, dict[str, list[Path]]]:
     files = {f"{it}/{name}": ("max", "") for it in groups for name in ("memory.max", "memory.swap.max")}
     mount = mounted(folder, BUSY_V2 | files)
     limits = host(folder, 16)
-    limits.hold()
+    limits.enforce()
     return limits, {name: list((mount / it).glob("*.scope/memory.swap.max")) for name, it in parents.items()}
 
 
@@ -174,7 +174,7 @@ def test_ban_is_back_at_the_next_reading_after_a_reload(tmp_path: Path, manager:
     limits, bans = desktop(tmp_path)
     for file in bans[manager]:
         file.write_text("max")
-    limits.hold()
+    limits.enforce()
     assert [file.read_text() for file in bans[manager]] == ["0"] * 3
     limits.restore()
     assert [file.read_text() for file in bans[manager]] == ["max"] * 3
@@ -184,10 +184,10 @@ def test_ban_is_back_at_the_next_reading_after_a_reload(tmp_path: Path, manager:
 def test_ban_is_back_after_a_reading_during_a_reload(tmp_path: Path, first: int) -> None:
     limits, bans = desktop(tmp_path)
     bans["user"][first].write_text("max")
-    limits.hold()
+    limits.enforce()
     for file in set(bans["user"]) - {bans["user"][first]}:
         file.write_text("max")
-    limits.hold()
+    limits.enforce()
     assert [file.read_text() for file in bans["user"]] == ["0"] * 3
 
 
@@ -195,27 +195,27 @@ def test_reading_at_rest_searches_for_no_group(tmp_path: Path) -> None:
     limits, bans = desktop(tmp_path)
     for file in bans["user"]:
         file.write_text("max")
-    assert (len(limits.hold()), limits.hold()) == (3, {})
+    assert (len(limits.enforce()), limits.enforce()) == (3, {})
     new = shutil.copytree(bans["user"][0].parent, bans["user"][0].parent.with_name("new.scope"))
     (new / "memory.swap.max").write_text("max")
-    assert limits.hold() == {}
+    assert limits.enforce() == {}
 
 
 def test_tmpfs_of_an_ended_pod_shields_no_other(tmp_path: Path) -> None:
     ended = {"memory.max": "max", "memory.current": 4 * GIB, "memory.stat": f"shmem {4 * GIB}"}
     mounted(tmp_path, BUSY_V2 | {f"kubepods/podended/{name}": (str(it), "") for name, it in ended.items()})
     limits = host(tmp_path, 1.5)
-    limits.hold()
+    limits.enforce()
     assert limits.words == "memory-short end=job"
 
 
 def test_weights_without_a_limit_are_not_in_force(tmp_path: Path) -> None:
     mount = mounted(tmp_path, V2)
     limits = host(tmp_path, 16)
-    Weights(GROUPS, tmp_path, mount).hold()
+    Weights(GROUPS, tmp_path, mount).enforce()
     with pytest.raises(FivespotError, match=r"kubepods has no memory\.max"):
-        limits.hold()
+        limits.enforce()
     assert not in_force(tmp_path)
     (mount / "kubepods/memory.max").write_text("max")
-    limits.hold()
+    limits.enforce()
     assert in_force(tmp_path)

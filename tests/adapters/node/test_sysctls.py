@@ -48,21 +48,21 @@ def test_values_are_restored_after_each_kubelet(host: Host, program: str) -> Non
     service = host.service()
     for _ in range(2):
         host.join(program)
-        assert (service.hold(), service.hold(), host.values()) == ({}, {}, KUBELETS)
+        assert (service.enforce(), service.enforce(), host.values()) == ({}, {}, KUBELETS)
         host.reset()
-        service.hold()
+        service.enforce()
         assert (host.values(), list(host.root.glob("*.json"))) == ((0, 0, 0), [])
 
 
 def test_values_that_the_owner_has_set_stay(host: Host) -> None:
     service = host.service()
     host.set(0, 0, 1)
-    assert service.hold() == {}
+    assert service.enforce() == {}
     host.join()
-    service.hold()
+    service.enforce()
     host.set(60, 1, 1)
     host.reset()
-    service.hold()
+    service.enforce()
     assert host.values() == (60, 0, 1)
 
 
@@ -73,7 +73,7 @@ def test_ending_service_spares_only_a_kubelet_with_pods(
     host: Host, kubelet: bool, pods: bool, after: tuple[int, ...]
 ) -> None:
     host.join()
-    host.service().hold()
+    host.service().enforce()
     if not kubelet:
         host.reset()
     host.service().restore(pods_run=pods)
@@ -98,5 +98,5 @@ def test_configured_values_are_those_of_a_boot(host: Host, subtests) -> None:
         with subtests.test(name):
             host.write(name, text)
             host.set(*KUBELETS)
-            host.service().hold()
+            host.service().enforce()
             assert host.values() == values

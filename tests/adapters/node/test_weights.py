@@ -35,16 +35,16 @@ def mounted(folder: Path, files: dict[str, tuple[str, str]]) -> Path:
 def test_owners_weight_is_restored_after_the_last_pod(tmp_path: Path) -> None:
     mount = mounted(tmp_path, V2)
     weights = Weights(GROUPS, tmp_path, mount)
-    weights.hold()
-    assert weights.hold() == {}
+    weights.enforce()
+    assert weights.enforce() == {}
     (mount / "kubepods/besteffort/cgroup.procs").write_text("")
-    assert weights.hold() == {(Party.OWNER, "owner", "cpu.weight"): 100}
+    assert weights.enforce() == {(Party.OWNER, "owner", "cpu.weight"): 100}
 
 
 @pytest.mark.parametrize("files", [V1, V2], ids=["v1", "v2"])
 def test_next_process_restores_the_weights(tmp_path: Path, files: dict[str, tuple[str, str]]) -> None:
     mount = mounted(tmp_path, files)
-    Weights(GROUPS, tmp_path, mount).hold()
+    Weights(GROUPS, tmp_path, mount).enforce()
     held = {str(path.relative_to(mount)): path.read_text() for path in mount.rglob("*.*")}
     assert in_force(tmp_path)
     Weights({}, tmp_path, mount).restore()

@@ -63,7 +63,7 @@ def settled(
     for now in [NOW - timedelta(hours=hours) for hours in (*[5] * 8, 4, 3, 2, 1, 0, 0)]:
         annotations = {**fake.node.annotations, **marks, names.AGENT_HEARTBEAT: beat}
         fake.node = attrs.evolve(fake.node, annotations={k: v for k, v in annotations.items() if v})
-        seen = fake.observe(world.seen_by(key))
+        seen = fake.observe(world.provider_seen_by(key))
         decision = decide(
             attrs.evolve(seen, heartbeat=HeartbeatAge(age=timedelta(minutes=age), renewed=True)), now
         )

@@ -12,7 +12,16 @@ from fivespot.core.api.machine_status import LastJoin, Manner, Provisioning, Sch
 from fivespot.core.decision.decide import decide
 from fivespot.core.decision.observation import Intent, Slot
 from fivespot.core.decision.policy import DEFAULT_POLICY
-from fivespot.core.reconcile.caps import Caps, Claim, Stage, UnderWay, admit, begins, claim_of, under_way
+from fivespot.core.reconcile.caps import (
+    Caps,
+    Claim,
+    Stage,
+    UnderWay,
+    admit,
+    claim_of,
+    stage_begun_by,
+    under_way,
+)
 from tests.model.observations import NOW, down, machine, provider, up
 
 NOON = datetime(2026, 3, 2, 12, tzinfo=UTC)
@@ -84,26 +93,26 @@ def test_caps_are_filled_but_never_exceeded(
 def test_creation_of_a_machine_needs_a_provisioning_slot() -> None:
     fresh = down(provider=provider(active=True))
     decision = decide(fresh, NOW, DEFAULT_POLICY)
-    assert begins(fresh.machine.status, decision) is Stage.PROVISIONING
-    assert begins(up().machine.status, decide(up(), NOW, DEFAULT_POLICY)) is None
+    assert stage_begun_by(fresh.machine.status, decision) is Stage.PROVISIONING
+    assert stage_begun_by(up().machine.status, decide(up(), NOW, DEFAULT_POLICY)) is None
     waiting = decide(attrs.evolve(fresh, slot=Slot.WAITING), NOW, DEFAULT_POLICY)
-    assert begins(fresh.machine.status, waiting) is None
+    assert stage_begun_by(fresh.machine.status, waiting) is None
     assert waiting.status.message == "waiting to be created: the limit --max-provisioning is reached"
 
 
 def test_start_of_a_drain_needs_a_draining_slot() -> None:
     obs = attrs.evolve(up(), provider=provider(active=False))
     decision = decide(obs, NOW, DEFAULT_POLICY)
-    assert begins(obs.machine.status, decision) is Stage.DRAINING
+    assert stage_begun_by(obs.machine.status, decision) is Stage.DRAINING
     waiting = decide(attrs.evolve(obs, slot=Slot.WAITING), NOW, DEFAULT_POLICY)
-    assert begins(obs.machine.status, waiting) is None
+    assert stage_begun_by(obs.machine.status, waiting) is None
     assert waiting.status.shutdown is not None
     assert waiting.status.shutdown.started_at is None
 
 
 def test_kill_switch_needs_no_slot() -> None:
     obs = up(machine(killSwitch=True))
-    assert begins(obs.machine.status, decide(obs, NOW, DEFAULT_POLICY)) is None
+    assert stage_begun_by(obs.machine.status, decide(obs, NOW, DEFAULT_POLICY)) is None
 
 
 def joined_in(seconds: int) -> LastJoin:

@@ -7,9 +7,14 @@ from fivespot.core.api.machine_status import (
     ReclaimedNode,
     ScheduledMachineStatus,
 )
-from fivespot.core.decision.cluster_api.nodes import find_last_node, find_node, recorded_node, tokens_for
+from fivespot.core.decision.cluster_api.nodes import (
+    find_last_node,
+    find_node,
+    node_lookup_keys,
+    recorded_node,
+)
 from fivespot.core.decision.knowledge import Unknown
-from fivespot.core.decision.observation import tokens_of
+from fivespot.core.decision.observation import lookup_keys_of
 from fivespot.core.names import NODE_MACHINE
 from tests.model.observations import CACHED, GONE, MARK, NAME, capi, machine, node, young_capi
 
@@ -23,7 +28,7 @@ class _Nodes(list):
         return next((seen for seen in self if seen.value.name == name), CACHED)
 
     def matching(self, *tokens):
-        return [seen.value for seen in self if set(tokens) & set(tokens_of(seen.value))]
+        return [seen.value for seen in self if set(tokens) & set(lookup_keys_of(seen.value))]
 
 
 _ALL = _Nodes([_OTHER, _FIRST, _SECOND])
@@ -80,7 +85,7 @@ def test_recorded_node_is_in_status_or_names_the_machine():
 
 def test_machine_follows_each_node_that_it_may_have():
     names = {MARK, f"/{NAME}"}
-    assert tokens_for(machine(), None, "") == names
+    assert node_lookup_keys(machine(), None, "") == names
     view = _with(node_ref=_ref("now"), last_node=_last("last"), reclaim=_RECLAIM, provider_id="stored")
     more = {"now", "last", "other", "stored", "former", "node-1", "metal://desk-042"}
-    assert tokens_for(view, capi().value, "former") == names | more
+    assert node_lookup_keys(view, capi().value, "former") == names | more

@@ -1,7 +1,7 @@
 """Which Node is the machine's, and which volumes it has to detach."""
 
 from fivespot.core.decision.cluster_api.nodes import find_last_node, find_node
-from fivespot.core.decision.observation import tokens_of
+from fivespot.core.decision.observation import lookup_keys_of
 from fivespot.core.decision.reading.volumes import blocking_volumes
 from fivespot.core.names import NODE_MACHINE
 from tests.model.observations import CACHED, GONE, capi, machine, node, pod, young_capi
@@ -12,7 +12,7 @@ class _Nodes(list):
         return next((seen for seen in self if seen.value.name == name), CACHED)
 
     def matching(self, *tokens):
-        return [seen.value for seen in self if set(tokens) & set(tokens_of(seen.value))]
+        return [seen.value for seen in self if set(tokens) & set(lookup_keys_of(seen.value))]
 
 
 def test_ready_node_with_the_provider_id_wins_over_the_name():

@@ -4,7 +4,7 @@ import attrs
 
 from fivespot.core.api.machine_status import NodeReference, Reclaim, ReclaimState
 from fivespot.core.decision.cluster_api.build_context import context_of
-from fivespot.core.decision.cluster_api.lend import needs_proof, node_to_stop
+from fivespot.core.decision.cluster_api.lend import needs_live_machine_read, node_to_stop
 from fivespot.core.decision.policy import DEFAULT_POLICY
 from fivespot.core.names import NODE_MACHINE
 from tests.model.observations import (
@@ -33,7 +33,7 @@ _THEIRS = node(annotations={NODE_MACHINE: "another"})
 
 def _stops(obs):
     context = context_of(obs, NOW, DEFAULT_POLICY)
-    return "after a live read" if needs_proof(context) else node_to_stop(context) is not None
+    return "after a live read" if needs_live_machine_read(context) else node_to_stop(context) is not None
 
 
 def _killed(**parts):

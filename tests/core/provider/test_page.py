@@ -14,7 +14,7 @@ from fivespot.core.api.codec import decode_valid
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.api.schema import Bounds, prop
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.provider.answer import Inputs, LogicAnswer, Unaided
+from fivespot.core.provider.answer import Inputs, LogicAnswer, StandaloneLogic
 from fivespot.core.provider.kinds import ProviderKind
 from fivespot.core.provider.publish import publish
 from tests.core.provider.neighbours import Neighbours
@@ -31,8 +31,8 @@ _IMPORTED: Final = {
     "Mapping": Mapping,
     "ProviderKind": ProviderKind,
     "UTC": UTC,
-    "Unaided": Unaided,
-    "_provider": kinds._provider,
+    "Unaided": StandaloneLogic,
+    "_provider": kinds._provider_kind,
     "attrs": attrs,
     "datetime": datetime,
     "prop": prop,

@@ -10,7 +10,7 @@ from fivespot.core.api import reasons
 from fivespot.core.api.common import Condition, condition
 from fivespot.core.api.providers import ProviderStatus
 from fivespot.core.errors import InvalidSpec
-from fivespot.core.provider.answer import Inputs, LogicAnswer, Unaided
+from fivespot.core.provider.answer import Inputs, LogicAnswer, StandaloneLogic
 from fivespot.core.provider.kinds import BY_KIND, PROVIDER_KINDS
 from fivespot.core.provider.publish import Publication, publish
 from tests.core.provider.neighbours import Neighbours
@@ -22,7 +22,7 @@ REFUSED = InvalidSpec("spec.active", "yes", "write true or false")
 
 
 @attrs.frozen
-class Says(Unaided):
+class Says(StandaloneLogic):
     """A logic with one answer."""
 
     found: LogicAnswer

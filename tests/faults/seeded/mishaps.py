@@ -8,7 +8,7 @@ from __future__ import annotations
 import copy
 from typing import Any
 
-from fivespot.adapters.apiserver.definitions import redefined
+from fivespot.adapters.apiserver.definitions import serve_changed_crd
 from fivespot.adapters.apiserver.kinds import CRD
 from fivespot.core.names import RECLAIM_HOLD
 from tests.faults.seeded.lending_mishaps import LENDING_MISHAPS
@@ -181,10 +181,10 @@ async def crd_is_outdated(night: Night, name: str) -> None:
     for version in old["spec"]["versions"]:
         del version["schema"]["openAPIV3Schema"]["properties"]["status"]["properties"]["lastJoin"]
     with night.fault_of(ALL):
-        redefined(world, old)
+        serve_changed_crd(world, old)
         await night.lend(name)
         await night.pause(10, 200)
-        redefined(world, current)
+        serve_changed_crd(world, current)
 
 
 async def disabled_without_schedule(night: Night, name: str) -> None:

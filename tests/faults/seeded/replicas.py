@@ -80,7 +80,7 @@ class Replica:
                 name=LEASE,
                 timing=Timing(retry_period=4),
             )
-            gateway.fence = elector.left
+            gateway.fence = elector.seconds_left
             # A resync would hide a lost wake-up.
             self._controller = MachineController(
                 gateway, here.clock, allow_local_child=True, metrics=self.metrics, resync=None

@@ -180,7 +180,7 @@ class Watched:
             assert key is not None
             return Seen(key, version_of(item), self.stream.read(item, before.view if before else None))
 
-        return attrs.evolve(self.stream, read=read, tokens=lambda seen: self.stream.tokens(seen.view))
+        return attrs.evolve(self.stream, read=read, index_keys=lambda seen: self.stream.index_keys(seen.view))
 
 
 def named(name: str, **more: Any) -> Object:

@@ -44,14 +44,19 @@ class Child:
         """Return the cached Node of this name."""
         return cached_view(nodes, None, name) if (nodes := self.nodes) is not None else Absent()
 
-    def matching(self, *tokens: str) -> list[NodeView]:
+    def matching(self, *lookup_keys: str) -> list[NodeView]:
         """Return the cached Nodes that have one of these index keys.
 
-        A token is a Node's provider id, or the machine that the Node names.
+        A key is a Node's provider id, or the machine that the Node names.
         """
         if (nodes := self.nodes) is None:
             return []
-        return [view.value for token in tokens for view in nodes.by_index(token) if isinstance(view, Present)]
+        return [
+            view.value
+            for lookup_key in lookup_keys
+            for view in nodes.by_index(lookup_key)
+            if isinstance(view, Present)
+        ]
 
     @property
     def silence(self) -> ApiError | None:

@@ -119,15 +119,16 @@ class LaterDryRuns:
         Half of the workers are spares, which serve other namespaces while all regular ones are busy.
         """
         async with asyncio.TaskGroup() as group:
-            for spare in (0, _WORKERS) * _WORKERS:
-                group.create_task(self._work(check, spare))
+            for min_busy_workers in (0, _WORKERS) * _WORKERS:
+                group.create_task(self._work(check, min_busy_workers))
 
-    async def _work(self, check: Callable[[str], Awaitable[None]], spare: int) -> None:
+    async def _work(self, check: Callable[[str], Awaitable[None]], min_busy_workers: int) -> None:
         """Run one worker: take machine keys from the queue, and make the dry run of each with `check`.
 
-        `spare` is 0 for a regular worker. Otherwise the worker helps only while so many others are busy.
+        `min_busy_workers` is 0 for a regular worker. Otherwise the worker helps only while so many others are
+        busy.
         """
-        while (key := await self._queue.get(spare=spare)) is not None:
+        while (key := await self._queue.get(min_busy_workers=min_busy_workers)) is not None:
             await self._wait_for_turn()
             try:
                 await check(key)

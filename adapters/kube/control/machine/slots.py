@@ -80,7 +80,7 @@ class Slots:
             await event_or_time(self._news, self._clock, *(() if expiry is None else (expiry,)))
             await self._clock.sleep_until(self._clock.monotonic() + _MOMENT)
             self._news.clear()
-            for key in self._table.deal(self._clock.monotonic()):
+            for key in self._table.grant_free_slots(self._clock.monotonic()):
                 self._wake(key)
 
     def _notify(self) -> None:

@@ -33,7 +33,7 @@ from fivespot.core.decision.observation import (
     MachineView,
     NodeView,
     ProviderView,
-    tokens_of,
+    lookup_keys_of,
 )
 from fivespot.core.decision.ways import way_of
 from fivespot.core.names import AGENT_CONFIG_PREFIX
@@ -271,9 +271,11 @@ class WatchRouter:
         found = reflector.get(view.metadata.namespace, view.metadata.name) if reflector is not None else None
         capi = value_of(found)
         memory = self._memory.get(key)
-        tokens = way_of(view).tokens_for(view, capi, memory.provider_id if memory is not None else "")
+        lookup_keys = way_of(view).node_lookup_keys(
+            view, capi, memory.provider_id if memory is not None else ""
+        )
         child = child_key(view)
-        self._by_node.put(key, [(child, token) for token in tokens])
+        self._by_node.put(key, [(child, lookup_key) for lookup_key in lookup_keys])
 
     def _forget(self, key: str) -> None:
         """Drop all state of a deleted ScheduledMachine, and release its slots, host, watches and cluster."""
@@ -299,6 +301,6 @@ class WatchRouter:
             names = {(stream.fields or "").rpartition("=")[2]}
         else:
             views = [found.value for found in (old, new) if isinstance(found, Present)]
-            names = {of[1]}.union(*(tokens_of(view) for view in views))
+            names = {of[1]}.union(*(lookup_keys_of(view) for view in views))
         for name in names - {""}:
             self._loop.enqueue(self._by_node.of((child, name)))

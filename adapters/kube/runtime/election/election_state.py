@@ -197,7 +197,7 @@ class Electing:
         self.leads_until = write.sent + self.timing.renew_deadline
         self.led = True
 
-    def doubted(self) -> None:
+    def require_read(self) -> None:
         """Report a write that had a conflict or an unknown outcome. The next step is then a read."""
         self._record_may_be_current = False
 

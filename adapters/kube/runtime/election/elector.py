@@ -93,7 +93,7 @@ class Elector:
         """Whether this process is the leader now."""
         return self._electing.leads(self._clock.monotonic())
 
-    def left(self) -> float:
+    def seconds_left(self) -> float:
         """Return the seconds of leadership that are left. This is the fence for writes (`http.Fence`).
 
         Raises:
@@ -162,7 +162,7 @@ class Elector:
         """
         self._observe(read_lease(new) if new is not None else None)
         if old is not None and new is not None and older(version_of(new), version_of(old)):
-            self._electing.doubted()
+            self._electing.require_read()
         self._lease_changed.set()
 
     def _observe(self, record: Record | None) -> None:
@@ -208,7 +208,7 @@ class Elector:
             async with asyncio.timeout(self._request_timeout()):
                 answer = await self._create_or_update(write)
         except (Conflict, AlreadyExists):
-            self._electing.doubted()
+            self._electing.require_read()
         except NotFound as error:
             if error.kind_not_served:
                 self._log_failure(error)
@@ -217,9 +217,9 @@ class Elector:
                     f"Lease {self._full_name} cannot be created: {error.message}; create the namespace, "
                     "or name another one with --lease-namespace"
                 ) from error
-            self._electing.doubted()
+            self._electing.require_read()
         except (Unavailable, TimeoutError) as error:
-            self._electing.doubted()
+            self._electing.require_read()
             self._log_failure(error)
         except ApiError as error:
             self._log_failure(error)

@@ -56,7 +56,7 @@ def finish(context: CapiContext) -> Plan:
         groups=groups_of(*orphan.groups, _clear_handled_request(context), drop_finalizer(context)),
         events=events + orphan.events,
         if_stalled=orphan.if_stalled,
-        clear=True,
+        nothing_exists=True,
         reclaim=record,
         last_node=orphan.last_node,
         node_ref=orphan.node_ref,
@@ -77,7 +77,7 @@ def leave_machine(context: CapiContext) -> Plan:
         reason=reasons.MACHINE_DELETED,
         message=messages.DELETED_WITHOUT_MACHINE,
         groups=_next_orphaning_step(context),
-        clear=True,
+        nothing_exists=True,
     )
 
 

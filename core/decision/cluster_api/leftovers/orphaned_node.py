@@ -185,7 +185,7 @@ def _cordon_record_and_drain(context: CapiContext, last: LastNode, node: NodeVie
         return Settlement(last_node=last, node_ref=recorded)
     message = messages.returned_node(node.name)
     if not has_our_cordon:
-        cordon = Cordon(node=node.name, resource_version=node.resource_version, mark=context.mark)
+        cordon = Cordon(node=node.name, resource_version=node.resource_version, mark=context.machine_key)
         return Settlement(last_node=last, groups=(best_effort(cordon),), message=message)
     node_ref = NodeReference(name=node.name, uid=node.uid, cluster=last.cluster)
     deadline = _drain_deadline(context)

@@ -26,7 +26,7 @@ def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
     actions = actions_in(plan.groups)
     handled = {action.node for action in actions if isinstance(action, Cordon | DeleteNode)}
     cordons = [
-        Cordon(node=node.name, resource_version=node.resource_version, mark=context.mark)
+        Cordon(node=node.name, resource_version=node.resource_version, mark=context.machine_key)
         for node in context.obs.unclaimed_nodes
         if not node.unschedulable and node.name not in handled and _is_stray(context, node)
     ]

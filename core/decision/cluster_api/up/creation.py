@@ -169,7 +169,7 @@ def _clear_missing(context: CapiContext, message: str, events: tuple[Event, ...]
         context,
         reasons.MACHINE_MISSING if events else reasons.PROVISIONING,
         message,
-        clear=True,
+        nothing_exists=True,
         shutdown=None,
         node_ref=None,
         provisioning=_attempt_count_only(context),

@@ -141,19 +141,19 @@ def test_slot_that_no_status_shows_ends_after_five_minutes() -> None:
     table = SlotTable({UP: Caps(overall=1)}, DEFAULT_POLICY)
     table.ask(UP, machine("a"))
     table.ask(UP, machine("b"))
-    table.deal(0)
+    table.grant_free_slots(0)
     assert table.next_expiry() == 300
-    assert table.deal(300) == ["ns/b"]
+    assert table.grant_free_slots(300) == ["ns/b"]
 
 
 def test_raised_priority_moves_a_waiting_machine_ahead() -> None:
     table = SlotTable({UP: Caps(overall=1)}, DEFAULT_POLICY)
     for name in "abc":
         table.ask(UP, machine(name))
-    table.deal(0)
+    table.grant_free_slots(0)
     assert table.ask(UP, machine("c", 90)) is Slot.WAITING
     table.settled("ns/a", None)
-    assert table.deal(1) == ["ns/c"]
+    assert table.grant_free_slots(1) == ["ns/c"]
 
 
 def test_deleted_machine_gives_up_its_slot() -> None:

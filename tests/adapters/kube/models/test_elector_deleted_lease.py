@@ -32,7 +32,7 @@ def test_standby_that_missed_a_takeover_does_not_lead() -> None:
     standby.seen(Record(holder="", version="9"), 97.0)
     assert isinstance(standby.step(97.0, AT), Write)
     holder = leading(10, now=97.0)
-    standby.doubted()
+    standby.require_read()
     standby.seen(None, 99.0)
     assert not (takes_at_once(standby, 99.0) and holder.leads(99.0))
 

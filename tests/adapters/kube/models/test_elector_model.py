@@ -188,7 +188,7 @@ class Candidate:
             case Read():
                 self.ask(self.read, lambda: self.electing.unread(self.clock()))
             case Write():
-                self.ask(lambda number: self.write(step, number), self.electing.doubted)
+                self.ask(lambda number: self.write(step, number), self.electing.require_read)
 
     def ask(self, send: Callable[[int], None], give_up: Callable[[], None]) -> None:
         self.requests += 1
@@ -226,7 +226,7 @@ class Candidate:
 
             def means() -> None:
                 if done is None:
-                    electing.doubted()
+                    electing.require_read()
                 else:
                     electing.written(write, done, self.clock())
 

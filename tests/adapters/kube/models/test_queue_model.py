@@ -150,7 +150,7 @@ class QueueAndReference(RuleBasedStateMachine):
         for _ in range(most):
             before = set(self.reference.working)
             expected = self.reference.take(self.now, self.at, least)
-            assert self.queue.take(self.now, self.at, least=least) == expected
+            assert self.queue.take(self.now, self.at, min_urgency=least) == expected
             if expected is None:
                 return
             assert expected not in before, "one key is never worked on twice at once"

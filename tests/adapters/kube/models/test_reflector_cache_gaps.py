@@ -23,14 +23,14 @@ def test_late_response_after_an_expiry_adds_nothing() -> None:
     watching = listed(obj(1))
     watching.event(WatchEvent("DELETED", obj(12)))
     watching.expired()
-    assert watching.fed(obj(11)) is None
+    assert watching.apply_own_write(obj(11)) is None
     assert watching.objects == {}
 
 
 def test_late_response_for_an_unserved_kind_adds_nothing() -> None:
     watching = listed(obj(1))
     watching.unserved()
-    assert watching.fed(obj(11)) is None
+    assert watching.apply_own_write(obj(11)) is None
     assert watching.objects == {}
 
 
@@ -38,7 +38,7 @@ def test_older_list_does_not_restore_a_deleted_object() -> None:
     """While a list is read, we create an object, delete it, and learn that it is gone."""
     watching = listed()
     watching.expired()
-    watching.fed(obj(11))
+    watching.apply_own_write(obj(11))
     watching.remove_gone(A, "u1")
     watching.listed([], "10")
     assert watching.event(WatchEvent("ADDED", obj(11))) is None
@@ -49,7 +49,7 @@ def test_older_list_does_not_restore_a_deleted_object() -> None:
 def test_older_list_does_not_restore_an_earlier_object() -> None:
     watching = listed(obj(1, "u1"))
     watching.expired()
-    watching.fed(obj(12, "u2"))
+    watching.apply_own_write(obj(12, "u2"))
     watching.remove_gone(A, "u2")
     assert watching.listed([obj(1, "u1")], "10") == []
     assert watching.objects == {}
@@ -58,7 +58,7 @@ def test_older_list_does_not_restore_an_earlier_object() -> None:
 def test_older_events_do_not_restore_a_deleted_object() -> None:
     """Others change and delete an object. We create and delete the next one. The watch reports it later."""
     watching = listed(obj(1, "u1"))
-    watching.fed(obj(13, "u2"))
+    watching.apply_own_write(obj(13, "u2"))
     watching.remove_gone(A, "u2")
     for type_, item in (("MODIFIED", obj(11, "u1")), ("DELETED", obj(12, "u1")), ("ADDED", obj(13, "u2"))):
         assert watching.event(WatchEvent(type_, item)) is None

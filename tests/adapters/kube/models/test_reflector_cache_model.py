@@ -153,7 +153,7 @@ class ReflectorCache(RuleBasedStateMachine):
     def heard(self, word: Word) -> None:
         before = dict(self.watching.objects)
         if word.item is not None:
-            change = self.watching.fed(word.item)
+            change = self.watching.apply_own_write(word.item)
         else:
             change = self.watching.remove_gone(key(word.name), word.uid)
         self.took(before, [change] if change is not None else [])
@@ -382,7 +382,9 @@ class ReflectorCache(RuleBasedStateMachine):
         assert self.watching.objects == {key(n): kept(item) for n, item in self.server.objects.items()}
         assert self.mirror == self.watching.objects
         assert not self.watching._ahead, "nothing is ahead of a stream that has caught up"
-        assert not self.watching._buried, "nothing is remembered of what the stream has told of"
+        assert not self.watching._undelivered_deletions, (
+            "nothing is remembered of what the stream has told of"
+        )
 
     def all_answers_come(self) -> None:
         for answers in self.answers.values():

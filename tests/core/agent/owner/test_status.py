@@ -155,21 +155,21 @@ def test_step_of_the_clock_reverses_no_request(step: int, wrong_at_request: bool
     asked, now = (NOW + step * HOUR, NOW + HOUR) if wrong_at_request else (NOW, NOW + (step + 1) * HOUR)
     node = attrs.evolve(CLOSED, skew=NOW + HOUR - now)
     keep = Keep(asked + 3 * HOUR, 3 * 3600, uptime=100)
-    assert keep.waiting(node, now, 3700) == now + 2 * HOUR
-    assert keep.waiting(node, now, 100 + 4 * 3600) < now, "it ends by the boot clock"
-    assert all(Keep(CANCELLED, 0, uptime).waiting(node, now, 3700) <= now for uptime in (100, None))
-    rebooted = attrs.evolve(keep, uptime=None).waiting(node, now, 5)
+    assert keep.unwritten_end(node, now, 3700) == now + 2 * HOUR
+    assert keep.unwritten_end(node, now, 100 + 4 * 3600) < now, "it ends by the boot clock"
+    assert all(Keep(CANCELLED, 0, uptime).unwritten_end(node, now, 3700) <= now for uptime in (100, None))
+    rebooted = attrs.evolve(keep, uptime=None).unwritten_end(node, now, 5)
     assert rebooted <= now + 3 * HOUR
     assert wrong_at_request or rebooted == now + 2 * HOUR
 
 
 def test_only_another_plain_node_gets_the_end_again() -> None:
     keep, new = keep_on(KEPT), attrs.evolve(CLOSED, uid="new")
-    assert keep.waiting(new, NOW, 0) == keep.waiting(None, NOW, 0) == MORNING
-    assert keep.waiting(attrs.evolve(new, skew=HOUR), NOW, 0) == MORNING - HOUR
-    assert keep.waiting(new, NOW - 999 * HOUR, 0) == NOW - (999 - 7 * 24) * HOUR
+    assert keep.unwritten_end(new, NOW, 0) == keep.unwritten_end(None, NOW, 0) == MORNING
+    assert keep.unwritten_end(attrs.evolve(new, skew=HOUR), NOW, 0) == MORNING - HOUR
+    assert keep.unwritten_end(new, NOW - 999 * HOUR, 0) == NOW - (999 - 7 * 24) * HOUR
     for node, now in ((CLOSED, NOW), (attrs.evolve(JOINED, uid="new"), NOW), (new, MORNING)):
-        assert keep.waiting(node, now, 0) is None
+        assert keep.unwritten_end(node, now, 0) is None
 
 
 @pytest.mark.parametrize("kept", [False, True])

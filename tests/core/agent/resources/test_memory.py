@@ -13,8 +13,8 @@ from fivespot.core.agent.resources.memory import (
     host_room,
     limit_above,
     limit_changes,
-    pause,
     pods_limit,
+    seconds_to_next_reading,
     swap_changes,
     zram_swaps,
 )
@@ -81,7 +81,7 @@ def test_cache_of_zfs_is_free_down_to_its_minimum() -> None:
     room = host_room(meminfo(MemTotal=16_000, MemAvailable=700), arcstats)
     assert room.spare(MemoryUsage(0)) == (700 + 6000 - 1600) * MIB
     assert not bans_swap(room, MemoryUsage(0)), "it may not shrink in time"
-    assert pause(room, MemoryUsage(0)) < 0.1
+    assert seconds_to_next_reading(room, MemoryUsage(0)) < 0.1
 
 
 def test_free_pages_of_the_gpu_are_free_but_not_at_once() -> None:
@@ -158,8 +158,14 @@ def test_small_change_keeps_only_our_own_limit() -> None:
 
 
 def test_pause_shrinks_with_the_free_memory() -> None:
-    assert 0 < pause(*desk(4000, 12_000)) < pause(*desk(4000, 10_000)) < 1 < pause(*desk(4000, 0))
-    assert pause(*desk(15_800, 100)) == math.inf, "the pods have nothing to give"
+    assert (
+        0
+        < seconds_to_next_reading(*desk(4000, 12_000))
+        < seconds_to_next_reading(*desk(4000, 10_000))
+        < 1
+        < seconds_to_next_reading(*desk(4000, 0))
+    )
+    assert seconds_to_next_reading(*desk(15_800, 100)) == math.inf, "the pods have nothing to give"
 
 
 def test_kubelets_limit_outlasts_our_changes() -> None:

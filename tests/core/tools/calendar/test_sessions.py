@@ -15,7 +15,7 @@ from fivespot.core.errors import InvalidSpec
 from fivespot.core.schedule import CAPITAL_MARKETS
 from fivespot.core.tools.calendar.hours import DAY_MINUTES, Hours
 from fivespot.core.tools.calendar.intervals import Interval, Mismatch, differences, merged
-from fivespot.core.tools.calendar.sessions import SessionCalendar, hours_of, spec_of_sessions
+from fivespot.core.tools.calendar.sessions import SessionCalendar, session_minutes, spec_of_sessions
 
 GOLDEN = Path(__file__).parents[3] / "golden"
 SPECS = [json.loads(line) for line in (GOLDEN / "exchange_specs.jsonl").read_text().splitlines()]
@@ -166,7 +166,7 @@ def test_schedule_matches_its_sessions_or_is_refused(shapes: dict[date, Hours], 
     for day, hours in shapes.items():
         midnight = datetime(day.year, day.month, day.day, tzinfo=zone).astimezone(UTC)
         sessions[day] = ((midnight + timedelta(minutes=hours[0]), midnight + timedelta(minutes=hours[1])),)
-        assert hours_of(day, sessions[day][0], zone) == hours
+        assert session_minutes(day, sessions[day][0], zone) == hours
     made = calendar(sessions, zone, last)
     try:
         assert drift(spec_of_sessions(made), made) == []

@@ -5,7 +5,7 @@ from typing import Any
 import pytest
 import yaml
 
-from fivespot.core.tools.doctor.admission import IN_CHILD, IN_MANAGEMENT, begun, enforcement
+from fivespot.core.tools.doctor.admission import IN_CHILD, IN_MANAGEMENT, enforcement, partly_installed
 from fivespot.core.tools.doctor.checks import CheckLevel
 from tests.cli.running import ROOT
 from tests.support.builders import changed
@@ -64,9 +64,11 @@ def test_policy_of_an_earlier_release_is_one_warning() -> None:
 
 def test_one_part_shows_that_a_policy_is_wanted() -> None:
     (policy,) = IN_CHILD
-    assert begun(IN_CHILD, [each for (_, name), each in OBJECTS.items() if name != policy.name]) == []
+    assert (
+        partly_installed(IN_CHILD, [each for (_, name), each in OBJECTS.items() if name != policy.name]) == []
+    )
     for kind in (POLICY, BINDING):
-        assert begun(IN_CHILD, [OBJECTS[kind, policy.name]]) == [policy]
+        assert partly_installed(IN_CHILD, [OBJECTS[kind, policy.name]]) == [policy]
 
 
 def test_renamed_policy_and_binding_count() -> None:
