@@ -71,7 +71,7 @@ class ClockRollback:
     async def happened(self) -> None:
         """Wait until the clock is set back after a call of `now`. This is noticed within SLICE seconds.
 
-        The caller then computes again what it has derived from earlier readings. A difference below STEERING
+        The caller then computes again what it has derived from earlier readings. A difference below MAX_SLEW
         is ignored.
         """
         while True:

@@ -22,6 +22,7 @@ _TEXT_LIMIT: Final = 2
 _LABELS: Final = 5
 _MARKDOWN_LIMIT: Final = 10
 """How many of them the markdown output lists. A comment on GitHub has at most 65,536 characters."""
+_MAX_GUESSES: Final = 10
 
 
 def as_text(difference: Difference, *, warnings_first: bool = False) -> Iterator[Text]:
@@ -254,9 +255,9 @@ def _warnings(difference: Difference, limit: int, quoted: Quote) -> Iterator[str
     """
     yield from (
         f"Warning: {quoted(one_line(text))}"
-        for text in (*difference.guesses[:_MARKDOWN_LIMIT], *difference.warnings[:limit])
+        for text in (*difference.guesses[:_MAX_GUESSES], *difference.warnings[:limit])
     )
-    if len(difference.warnings) > limit or len(difference.guesses) > _MARKDOWN_LIMIT:
+    if len(difference.warnings) > limit or len(difference.guesses) > _MAX_GUESSES:
         yield f"-o json has all {len(difference.guesses) + len(difference.warnings)} warnings"
 
 

@@ -74,8 +74,8 @@ def decide(observation: Observation, now: datetime, policy: Policy = DEFAULT_POL
     plan = way.plan_for(context)
     if isinstance(plan, Decision):
         return plan
-    if plan.confirm:
-        return Decision(status=context.status, confirm=plan.confirm)
+    if plan.parts_to_read:
+        return Decision(status=context.status, confirm=plan.parts_to_read)
     plan = _with_named_pods_ended(context, plan)
     if not plan.nothing_exists and way.tends_node(context):
         # Taint the Node before the deletions, or the scheduler would bind the new pods to it again.

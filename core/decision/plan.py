@@ -91,7 +91,7 @@ class Plan:
         write_status: whether to write status now. False leaves the write to the next reconcile, which has
             more to report.
         wakes: when to requeue the machine, because time alone could change the decision.
-        confirm: parts to read live before the next decision. With any, the rest of the plan is ignored.
+        parts_to_read: parts to read live before the next decision. With any, the rest of the plan is ignored.
     """
 
     state: Existence | None
@@ -116,16 +116,16 @@ class Plan:
     replace: bool = False
     write_status: bool = True
     wakes: tuple[datetime, ...] = ()
-    confirm: tuple[Part, ...] = ()
+    parts_to_read: tuple[Part, ...] = ()
 
 
-def ask(*parts: Part) -> Plan:
+def read_live_first(*parts: Part) -> Plan:
     """Return a plan that does nothing but request live reads of these parts of the observation.
 
     The controller reads them from the API server, and decides again. Use it where a stale cache could cause
     harm.
     """
-    return Plan(state=None, reason="", message="", confirm=parts)
+    return Plan(state=None, reason="", message="", parts_to_read=parts)
 
 
 def required(*actions: Action) -> Group:

@@ -119,7 +119,7 @@ class Inputs:
 
 
 class Outlook(Protocol):
-    """The part of a Forecast that `Logic.predict` may use. `back` is true if it searches the past."""
+    """The part of a Forecast that `Logic.predict` may use."""
 
     members: Members
     searches_past: bool

@@ -48,7 +48,7 @@ class Forecast:
             shared.predictions = {}
 
     def change(self, logic: Logic, active: bool) -> datetime | None:  # noqa: FBT001 - a value, not a flag
-        """Return when the answer next changes from `active`; with `back`, when it last changed to `active`.
+        """Return when the answer next changes from `active`. With `searches_past`: when it became `active`.
 
         `logic` is the provider's compiled spec. The search jumps from one possible change (`edge`) to the
         next, for a limited number of steps. Return None if there is no such change, or if it is unknown.
@@ -119,7 +119,7 @@ class Forecast:
     def _predict_from_status(self, reference: ScheduleReference, at: datetime) -> Prediction:
         """Predict a provider's answer at `at` from its published status, if its spec does not determine it.
 
-        With `sure`, an answer without an announced end counts only up to its `activeAtLeastUntil`.
+        With `only_announced`, an answer without an announced end counts only up to its `activeAtLeastUntil`.
         """
         verdict = verdict_of(self.members.seen(reference), reference)
         if verdict.active is None:

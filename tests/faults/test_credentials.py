@@ -518,7 +518,7 @@ def test_restart_after_a_lost_lease_uses_the_renewed_credential(
 
             log_in(server.url, "old")
             async with asyncio.timeout(20), asyncio.TaskGroup() as group:
-                await process._until_signal(lead, _options(files.kubeconfig), None, restart=True)
+                await process._run_until_signal(lead, _options(files.kubeconfig), None, restart=True)
 
     run(scenario())
     assert runs == ["old", "new"]

@@ -15,7 +15,7 @@ from fivespot.core.decision.knowledge import Absent, Present, value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.node.labels import withdraw_hours
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.decision.plan import Plan, ask, best_effort
+from fivespot.core.decision.plan import Plan, best_effort, read_live_first
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.records import new_reclaim, reclaim_events
 
@@ -50,7 +50,7 @@ def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
         node = context.joined
     else:
         return plan
-    if node is None or node.unschedulable or plan.confirm:
+    if node is None or node.unschedulable or plan.parts_to_read:
         return plan
     withdrawal = withdraw_hours(node)
     if not withdrawal or any(isinstance(action, Cordon | DeleteNode) for action in actions_in(plan.groups)):
@@ -59,7 +59,7 @@ def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
         if not orphaned_node.is_left_behind(context, node):
             return plan
         if not context.machine_is_proven_gone:
-            return ask(Part.MACHINE)
+            return read_live_first(Part.MACHINE)
     return attrs.evolve(plan, groups=(*plan.groups, best_effort(*withdrawal)))
 
 

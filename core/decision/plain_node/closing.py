@@ -24,7 +24,7 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages, steps
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.pods import grace_period_cuts
-from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
+from fivespot.core.decision.plan import Plan, best_effort, groups_of, read_live_first, required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.decision.records import new_reclaim, reclaim_events, reclaim_record
@@ -78,7 +78,7 @@ def _drain(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
         return _wait_for_pod_list(context, shutdown, node)
     step = drain_step(context, shutdown, node)
     if step.state is DrainState.VOLUMES_UNREAD:
-        return ask(Part.VOLUMES)
+        return read_live_first(Part.VOLUMES)
     if step.state is DrainState.EMPTY:
         return _end_drained_loan(context, step, node)
     if step.state is DrainState.TIMED_OUT:
@@ -180,7 +180,7 @@ def _stop_pods_at_once(context: PlainContext, shutdown: Shutdown, node: NodeView
     )
     all_stopped = not stop_actions and kubelet_wait_ends is None and isinstance(pods, Present)
     if all_stopped and context.obs.pods_cached:
-        return ask(Part.PODS)  # only a live list proves that no pod runs
+        return read_live_first(Part.PODS)  # only a live list proves that no pod runs
     actions = steps.give_back(context, node, record) if all_stopped else stop_actions
     plan = leaving(
         context,

@@ -214,7 +214,7 @@ def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
         finalizer_removal is None
         or meta.deleting_since is None
         or context.paused_by is not None
-        or plan.confirm
+        or plan.parts_to_read
     ):
         return plan
     removal_timeout = timedelta(seconds=context.machine.intent.graceful_shutdown_timeout.seconds)

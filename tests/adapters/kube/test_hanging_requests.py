@@ -49,5 +49,5 @@ def test_spare_workers_serve_only_idle_namespaces() -> None:
     assert [queue.take(0, min_busy_workers=1), queue.take(0)] == [None, "a/1"]
     for key in ("b/1", "b/2"):
         queue.add(key)
-    assert [queue.take(0, spare=1), queue.take(0, min_busy_workers=1)] == ["b/1", None]
+    assert [queue.take(0, min_busy_workers=1), queue.take(0, min_busy_workers=1)] == ["b/1", None]
     assert [queue.take(0) for _ in range(3)] == ["a/2", "b/2", "a/3"]

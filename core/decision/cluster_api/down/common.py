@@ -19,7 +19,7 @@ from fivespot.core.decision.knowledge import Absent, Unknown, value_of
 from fivespot.core.decision.node.leaving import leaving
 from fivespot.core.decision.observation import CapiMachineView, StepKind
 from fivespot.core.decision.phase import RESTING
-from fivespot.core.decision.plan import Plan, ask, best_effort, required
+from fivespot.core.decision.plan import Plan, best_effort, read_live_first, required
 from fivespot.core.decision.reclaim.messages import running_until_reset
 from fivespot.core.decision.returned import drop_finalizer
 from fivespot.core.instant import later
@@ -144,8 +144,8 @@ def wait_until_gone(context: CapiContext, shutdown: Shutdown) -> Plan:
         return finish(context)
     if leftover.unknown is not None:
         return unreadable(context, shutdown, leftover.unknown)
-    if leftover.confirm:
-        return ask(*leftover.confirm)
+    if leftover.parts_to_read:
+        return read_live_first(*leftover.parts_to_read)
     return _waiting_for(context, shutdown, leftover.what, *leftover.groups)
 
 

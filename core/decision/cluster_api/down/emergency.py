@@ -24,7 +24,7 @@ from fivespot.core.decision.knowledge import Absent, Present, Unknown, value_of
 from fivespot.core.decision.node.leaving import leaving
 from fivespot.core.decision.node.stop_work import StopState, stop_step, stop_work
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of, required
+from fivespot.core.decision.plan import Plan, best_effort, groups_of, read_live_first, required
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.reclaim.messages import reclaim_in_progress
 from fivespot.core.names import CAPI_GROUP, CAPI_MACHINE_KIND
@@ -59,7 +59,7 @@ def _stop_pods_then_delete(context: CapiContext, shutdown: Shutdown, record: Rec
     if node is None or step.state is StopState.OUT_OF_REACH:
         return _delete_at_once(context, shutdown, messages.NODE_OUT_OF_REACH)
     if step.state is StopState.UNCONFIRMED:
-        return ask(Part.PODS)
+        return read_live_first(Part.PODS)
     if step.state is StopState.STOPPING:
         text = shared.leaving(reclaim_in_progress(record.reason))
         stop = stop_work(context, node)

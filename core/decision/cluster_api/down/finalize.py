@@ -18,7 +18,14 @@ from fivespot.core.decision.node.labels import withdraw_labels
 from fivespot.core.decision.node.notice import withdraw_notice
 from fivespot.core.decision.observation import owned_by
 from fivespot.core.decision.phase import Existence, Phase
-from fivespot.core.decision.plan import ConditionState, Plan, ask, best_effort, groups_of, required
+from fivespot.core.decision.plan import (
+    ConditionState,
+    Plan,
+    best_effort,
+    groups_of,
+    read_live_first,
+    required,
+)
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.returned import awaits_finalizer, drop_finalizer, hold_after_reclaim, why_not_lent
 from fivespot.core.names import ORPHAN
@@ -31,9 +38,9 @@ def finish(context: CapiContext) -> Plan:
     It also removes a Node that is left behind, and the finalizer of a deleted ScheduledMachine.
     """
     orphan = settle(context)
-    confirm = (*_parts_to_read_live(context), *orphan.confirm)
-    if confirm:
-        return ask(*confirm)
+    parts_to_read = (*_parts_to_read_live(context), *orphan.parts_to_read)
+    if parts_to_read:
+        return read_live_first(*parts_to_read)
     record, events = hold_after_reclaim(context)
     hold_until = record.hold_until if record is not None else None
     doubt = f"; {orphan.doubt}" if orphan.doubt else ""

@@ -29,7 +29,7 @@ from fivespot.core.decision.node.labels import withdraw_hours
 from fivespot.core.decision.node.leaving import leaving, wait_to_begin_removal
 from fivespot.core.decision.node.messages import HELD_AFTER_TIMEOUT, NODE_EMPTY, drain_timed_out
 from fivespot.core.decision.observation import CapiMachineView
-from fivespot.core.decision.plan import Plan, ask, best_effort, groups_of
+from fivespot.core.decision.plan import Plan, best_effort, groups_of, read_live_first
 from fivespot.core.deprecated.removal import WAITING_FOR_AGENT, agent_wait_ends
 from fivespot.core.instant import later
 from fivespot.core.names import SKIP_REMEDIATION
@@ -92,7 +92,7 @@ def _delete_if_cluster_is_gone(
     """Delete the Machine without a drain if its Cluster is deleted or being deleted."""
     is_absent = isinstance(context.obs.cluster, Absent)
     if is_absent and not gone(context.obs.cluster):
-        return ask(Part.CLUSTER)
+        return read_live_first(Part.CLUSTER)
     is_absent_or_deleting = is_absent or (context.cluster is not None and context.cluster.deleting)
     if not is_absent_or_deleting or is_in_other_cluster(capi, context.machine):
         return None
@@ -108,7 +108,7 @@ def _delete_if_node_is_gone(context: CapiContext, shutdown: Shutdown, capi: Capi
     if gone(context.node):
         return delete_machine(context, shutdown, capi, messages.NO_NODE_TO_DRAIN, reasons.GRACE_PERIOD_ACTIVE)
     # If only Cluster API has found a Node, we read another cluster, or our cache is incomplete.
-    return ask(Part.NODE) if isinstance(context.node, Absent) and not capi.node_name else None
+    return read_live_first(Part.NODE) if isinstance(context.node, Absent) and not capi.node_name else None
 
 
 def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
@@ -121,7 +121,7 @@ def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> P
         return None
     step = drain_step(context, shutdown, node)
     if step.state is DrainState.VOLUMES_UNREAD:
-        return ask(Part.VOLUMES)
+        return read_live_first(Part.VOLUMES)
     if until := agent_wait_ends(context, step.shutdown):
         return leaving(context, step.shutdown, reasons.NODE_DRAINED, WAITING_FOR_AGENT, wakes=(until,))
     if step.state is DrainState.EMPTY:

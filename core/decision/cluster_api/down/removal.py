@@ -145,7 +145,7 @@ def _drain(context: CapiContext, shutdown: Shutdown) -> Plan:
     plan = graceful(context, shutdown)
     capi = value_of(context.capi)
     node = value_of(context.node)
-    if capi is None or node is None or context.stale is None or plan.confirm:
+    if capi is None or node is None or context.stale is None or plan.parts_to_read:
         return plan
     record, events = stale_request(context, capi.metadata.uid)
     clearing = groups_of(best_effort(*clear_stale(context, node, capi.metadata.uid)))
@@ -160,7 +160,7 @@ def _with_reclaim(context: CapiContext, plan: Plan) -> Plan:
     """
     request = context.facts.requested
     node = value_of(context.node)
-    if request is None or node is None or plan.confirm:
+    if request is None or node is None or plan.parts_to_read:
         return plan
     record = new_reclaim(context, request, node)
     pods = value_of(context.obs.pods)

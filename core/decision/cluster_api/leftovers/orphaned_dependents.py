@@ -25,13 +25,13 @@ class Remains:
         unknown: why it could not be read.
         groups: the action that deletes the object; empty if it is being deleted, during a pause, or before a
             live read.
-        confirm: parts to read live before it may be deleted.
+        parts_to_read: parts to read live before it may be deleted.
     """
 
     what: str = ""
     unknown: Unknown | None = None
     groups: tuple[Group, ...] = ()
-    confirm: tuple[Part, ...] = ()
+    parts_to_read: tuple[Part, ...] = ()
 
 
 def remains(
@@ -56,8 +56,10 @@ def remains(
             what = f"{view.kind} {view.metadata.name}"
             if view.metadata.deleting or hands_off:
                 return Remains(what=what)
-            confirm = tuple(earlier_part for earlier_part, seen in deleted_earlier.items() if not gone(seen))
-            if confirm:
-                return Remains(what=what, confirm=confirm)
+            parts_to_read = tuple(
+                earlier_part for earlier_part, seen in deleted_earlier.items() if not gone(seen)
+            )
+            if parts_to_read:
+                return Remains(what=what, parts_to_read=parts_to_read)
             return Remains(what=what, groups=(required(Delete(role=role, target=reference(view))),))
     return None

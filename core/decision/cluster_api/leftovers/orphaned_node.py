@@ -58,7 +58,7 @@ class Settlement:
     doubt: str = ""
     elsewhere: bool = False
     unknown: Unknown | None = None
-    confirm: tuple[Part, ...] = ()
+    parts_to_read: tuple[Part, ...] = ()
     draining: bool = False
     wakes: tuple[datetime, ...] = ()
 
@@ -102,7 +102,7 @@ def settle(context: CapiContext) -> Settlement:
         # The Node is gone with its cluster, if a live read confirms that.
         if gone(context.obs.cluster):
             return Settlement(last_node=None)
-        return Settlement(last_node=last, confirm=(Part.CLUSTER,))
+        return Settlement(last_node=last, parts_to_read=(Part.CLUSTER,))
     if isinstance(context.obs.last_node, Unknown) and last.system_uuid:
         return Settlement(
             last_node=last,
@@ -119,7 +119,7 @@ def settle(context: CapiContext) -> Settlement:
         return Settlement(
             last_node=context.status.last_node,
             node_ref=_recorded_orphan(context),
-            confirm=(Part.MACHINE, Part.LAST_NODE),
+            parts_to_read=(Part.MACHINE, Part.LAST_NODE),
         )
     return attrs.evolve(_next_step(context, last, node), elsewhere=in_other_cluster)
 
@@ -238,7 +238,7 @@ def _delete_after_unmounts(
     """
     left = with_volumes(context, drain, node)
     if left is None:
-        return attrs.evolve(step, confirm=(Part.VOLUMES,))
+        return attrs.evolve(step, parts_to_read=(Part.VOLUMES,))
     if left.volumes and (deadline is None or context.now < later(deadline, context.policy.unmount_wait)):
         return attrs.evolve(
             step,

@@ -12,7 +12,7 @@ from fivespot.core.decision.cluster_api.provider_errors import failure_of
 from fivespot.core.decision.knowledge import Absent, Unknown, value_of
 from fivespot.core.decision.lending import is_lent
 from fivespot.core.decision.observation import NodeView
-from fivespot.core.decision.plan import Plan, ask, best_effort
+from fivespot.core.decision.plan import Plan, best_effort, read_live_first
 
 
 def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
@@ -33,7 +33,7 @@ def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
     if not cordons:
         return plan
     if isinstance(context.capi, Absent) and not context.machine_is_proven_gone:
-        return plan if plan.confirm else ask(Part.MACHINE)
+        return plan if plan.parts_to_read else read_live_first(Part.MACHINE)
     group = best_effort(*cordons)
     # An urgent deletion does not wait for the child cluster.
     groups = (*plan.groups, group) if context.target.manner is Manner.NOW else (group, *plan.groups)

@@ -18,7 +18,7 @@ from fivespot.core.decision.cluster_api.ownership import has_capi_owner, referen
 from fivespot.core.decision.cluster_api.provider_errors import with_provider_error
 from fivespot.core.decision.knowledge import gone, value_of
 from fivespot.core.decision.observation import DependentView, HostAccess
-from fivespot.core.decision.plan import Plan, ask, best_effort
+from fivespot.core.decision.plan import Plan, best_effort, read_live_first
 from fivespot.core.decision.reading import read_access
 from fivespot.core.instant import later
 from fivespot.core.names import K0SMOTRON_FINALIZER, group_of
@@ -60,14 +60,14 @@ def _unblock(context: CapiContext, plan: Plan, remote_machine: DependentView, ac
     """
     if access.pooled:
         if context.obs.pooled_host is None:
-            return ask(Part.POOLED_HOST)
+            return read_live_first(Part.POOLED_HOST)
         plan = attrs.evolve(plan, wakes=(*plan.wakes, later(context.now, _POOL_INTERVAL)))
     action = UnblockDeletion(
         target=reference(remote_machine), resource_version=remote_machine.metadata.resource_version
     )
     if _never_provisioned(context, remote_machine, access):
         if not context.obs.machine_confirmed:
-            return ask(Part.MACHINE, Part.BOOTSTRAP)
+            return read_live_first(Part.MACHINE, Part.BOOTSTRAP)
         other_finalizers = tuple(
             name for name in remote_machine.metadata.finalizers if name != K0SMOTRON_FINALIZER
         )

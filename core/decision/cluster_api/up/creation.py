@@ -30,7 +30,14 @@ from fivespot.core.decision.messages import RUN_DOCTOR, host_in_use
 from fivespot.core.decision.node.deadlines import has_timed_out
 from fivespot.core.decision.observation import DependentView, Slot
 from fivespot.core.decision.phase import RESTING, Existence, Phase
-from fivespot.core.decision.plan import ConditionState, Plan, ask, best_effort, groups_of, required
+from fivespot.core.decision.plan import (
+    ConditionState,
+    Plan,
+    best_effort,
+    groups_of,
+    read_live_first,
+    required,
+)
 from fivespot.core.decision.records import reclaim_record
 from fivespot.core.names import HOST_IN_USE
 
@@ -92,7 +99,9 @@ def _with_leftover_deleted(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that it deletes the next leftover infrastructure or bootstrap object."""
     if (left := remains(context, lambda _role, _view: True, hands_off=False)) is None:
         return plan
-    return ask(*left.confirm) if left.confirm else attrs.evolve(plan, groups=left.groups)
+    return (
+        read_live_first(*left.parts_to_read) if left.parts_to_read else attrs.evolve(plan, groups=left.groups)
+    )
 
 
 def _wait_for_previous_machine(context: CapiContext) -> Plan | None:
@@ -103,7 +112,11 @@ def _wait_for_previous_machine(context: CapiContext) -> Plan | None:
     left = remains(context, partial(_is_left_over, context), hands_off=context.paused_by is not None)
     if left is None:
         return None
-    return ask(*left.confirm) if left.confirm else _waiting_for(context, left.what, *left.groups)
+    return (
+        read_live_first(*left.parts_to_read)
+        if left.parts_to_read
+        else _waiting_for(context, left.what, *left.groups)
+    )
 
 
 def _waiting_for(context: CapiContext, what: str, *groups: Group) -> Plan:
@@ -139,8 +152,8 @@ def _clear_finished_removal(context: CapiContext) -> Plan | None:
         return plan
     # Cluster API leaves a Node without a provider id. It must not get the time of a drain again.
     settled = orphaned_node.settle(context)
-    confirm = dict.fromkeys((*plan.confirm, *settled.confirm))
-    return ask(*confirm) if confirm else attrs.evolve(plan, groups=settled.groups)
+    parts_to_read = dict.fromkeys((*plan.parts_to_read, *settled.parts_to_read))
+    return read_live_first(*parts_to_read) if parts_to_read else attrs.evolve(plan, groups=settled.groups)
 
 
 def _clear_vanished_machine(context: CapiContext) -> Plan | None:
@@ -162,9 +175,9 @@ def _clear_vanished_machine(context: CapiContext) -> Plan | None:
 
 def _clear_missing(context: CapiContext, message: str, events: tuple[Event, ...]) -> Plan:
     """Clear a missing Machine from status. The next reconcile creates a new one."""
-    confirm = tuple(part for part, seen in context.parts if isinstance(seen, Absent) and not seen.live)
-    if confirm:
-        return ask(*confirm)
+    parts_to_read = tuple(part for part, seen in context.parts if isinstance(seen, Absent) and not seen.live)
+    if parts_to_read:
+        return read_live_first(*parts_to_read)
     return _pending(
         context,
         reasons.MACHINE_MISSING if events else reasons.PROVISIONING,
@@ -219,8 +232,8 @@ def _wait_for_cluster(context: CapiContext) -> Plan | None:
 def _remove_orphaned_node(context: CapiContext) -> Plan | None:
     """Remove the Node of the previous Machine, and clear it from status, before a new Machine is created."""
     orphan = orphaned_node.settle(context)
-    if orphan.confirm:
-        return ask(*orphan.confirm)
+    if orphan.parts_to_read:
+        return read_live_first(*orphan.parts_to_read)
     if orphan.elsewhere or orphan.unknown is not None:
         # This machine needs no child cluster to join, so an expired kubeconfig must not prevent it.
         orphan = orphaned_node.Settlement(last_node=context.status.last_node)
@@ -250,7 +263,7 @@ def _wait_for_spec_check(context: CapiContext) -> Plan | None:
     if check is None or check.lenient:
         return None
     if needs_check_first(context.obs, check):
-        return ask(Part.SPEC_CHECK)
+        return read_live_first(Part.SPEC_CHECK)
     if not blocks_creation(check):
         return None
     # The bootstrap object exists if the first dry run got no answer.

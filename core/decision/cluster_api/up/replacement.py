@@ -19,7 +19,7 @@ from fivespot.core.decision.knowledge import Absent, Present, Unknown, gone, val
 from fivespot.core.decision.messages import RUN_DOCTOR
 from fivespot.core.decision.observation import CapiMachineView
 from fivespot.core.decision.phase import Existence
-from fivespot.core.decision.plan import Plan, ask, required
+from fivespot.core.decision.plan import Plan, read_live_first, required
 from fivespot.core.instant import later
 from fivespot.core.names import FIELD_MANAGER, SKIP_REMEDIATION
 
@@ -56,7 +56,7 @@ def replace_incomplete(context: CapiContext, capi: CapiMachineView) -> Plan | No
         return None  # no new Machine could be created
     proven_missing = [part for part, absence in missing.items() if absence.live]
     if not proven_missing:
-        return ask(*missing)
+        return read_live_first(*missing)
     role = Role[proven_missing[0].name]
     text = messages.replacing_incomplete(capi.metadata.name, role.value)
     return _replace(context, capi, _keep_and_report(context, capi, reasons.PROVISIONING, text), at_once=True)
