@@ -105,15 +105,15 @@ class SlotAllocator(Protocol):
     def ask(self, stage: Stage, machine: MachineView, *, failed: bool = False) -> Slot | None:
         """Request a slot for the machine to join or to drain, and return whether it has one.
 
-        Slots limit how many machines do so at once. None means that this is not decided yet. The allocator
-        enqueues the machine when it is. If its last try has `failed`, other machines come first.
+        Slots limit how many machines join or drain at once. None means that the allocator has not decided
+        yet; it enqueues the machine when it has. If the machine's last try has `failed`, others come first.
         """
 
     def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
         """Record that a machine needs no new slot, because it begins neither a join nor a drain.
 
-        Slots limit how many machines join or drain at once. A slot that the machine has is freed if `status`
-        shows neither, or is None because the machine is gone.
+        Slots limit how many machines join or drain at once. The machine keeps its present slot only while
+        `status` shows a join or a drain in progress. `status` is None if the machine is gone.
         """
 
     def refused(self, key: str) -> None:

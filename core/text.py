@@ -11,9 +11,10 @@ _CONTROL: Final = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\
 
 
 def escape_controls(text: str) -> str:
-    r"""Write control characters as `\u001b`. A quoted string of JSON or YAML keeps its value.
+    r"""Return the text with each control character replaced by an escape such as `\u001b`.
 
-    So a text from a cluster or a file cannot send escape sequences to the user's terminal.
+    A text from a cluster or a file then cannot send escape sequences to the user's terminal. Inside a quoted
+    string of JSON or YAML, the escape means the same as the character.
     """
     return _CONTROL.sub(lambda found: f"\\u{ord(found[0]):04x}", text)
 

@@ -118,12 +118,12 @@ def _event_places(lines: list[str]) -> list[slice]:
         name, _, component = line.partition(":")
         if name == "BEGIN":
             if open_components and (component == "VCALENDAR" or len(open_components) == _MAX_DEPTH):
-                break
+                break  # an END is missing; the error is raised below
             open_components.append(component)
             begin_lines.append(number)
         elif name == "END" and open_components:
             if open_components[-1] != component:
-                break
+                break  # the END of the inner component is missing
             open_components.pop()
             start = begin_lines.pop()
             if component == "VEVENT":

@@ -67,6 +67,7 @@ class Weights:
         self._groups = {setting.group: setting.party for setting in self._originals.values} | dict(groups)
         self._files = self._weight_files()
         self._inputs_without_changes: object = None
+        """The inputs of the last `_apply` if that had nothing to write; else None."""
 
     def _weight_files(self) -> dict[Setting, Path]:
         """Return the path of each weight that is a file of a cgroup, and no property of systemd."""
@@ -101,14 +102,13 @@ class Weights:
     def _apply(self, parties: frozenset[Party]) -> Values:
         """Set the weights of `parties`, restore those of the others, and return the written values.
 
-        A party is the pods or the owner. If nothing has changed since a call that wrote nothing, this returns
-        at once. Otherwise it also updates the flag file that tells the agent whether the pods have the low
-        weight.
+        A party is the pods or the owner. A flag file tells the agent whether the pods have the low weight.
         """
         files = self._read_files()
         slices = self._slices()
         inputs = (files, slices, parties)
-        # A call of systemctl costs ten times as much as reading all files.
+        # If the same inputs needed no write last time, skip systemctl: it costs ten times as much as reading
+        # all files.
         if inputs == self._inputs_without_changes:
             return {}
         planned = changes({**files, **self._read_properties(slices)}, self._originals.values, parties)
@@ -129,8 +129,8 @@ class Weights:
     def _slices(self) -> list[str]:
         """Return the groups that are systemd slices.
 
-        Their weights are read from systemd, too: a slice has no weight file until a slice needs its
-        controller.
+        Their weights have to be read from systemd, because a weight's file is missing until systemd enables
+        that cgroup controller for some slice.
         """
         return [
             group

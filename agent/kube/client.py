@@ -175,12 +175,16 @@ class NodeClient(ApiClient):
         return self.patch(node_patch(node.uid, request_annotations(reason, at), node.resource_version))
 
     def keep(self, node: NodeState, until: datetime, now: datetime) -> NodeState:
-        """Write the end of `request --until`, and return the Node. Raise Conflict if the Node has changed."""
+        """Write on the Node until when the owner keeps the host, and return the updated Node.
+
+        Raise Conflict if the Node has changed since `node` was read.
+        """
         return self.patch(keep_patch(node, until, now))
 
     def renew_heartbeat(self, node: NodeState, beat: Heartbeat, at: datetime) -> NodeState:
         """Write the heartbeat, and return the Node with it. Raise Conflict if another loan may have begun."""
-        # A plain Node keeps its uid, and a late heartbeat would open it without a new scan.
+        # A plain Node has the same uid in every loan, so require its resourceVersion, too. Otherwise a late
+        # heartbeat could open the Node for a later loan, before the agent has scanned the host again.
         version = node.resource_version if node.is_plain else ""
         return self.patch(node_patch(node.uid, {AGENT_HEARTBEAT: beat.text(at)}, version))
 

@@ -84,7 +84,7 @@ def command(
             if watch:
                 with screen.refreshing():
                     screen.show(first)
-                    del first
+                    del first  # free its memory, since the refresh never returns
                     await _refresh_forever(read, screen)
             else:
                 screen.show(first)

@@ -20,8 +20,8 @@ from fivespot.core.names import MACHINE_API_VERSION, MACHINE_KIND
 async def find_undo(gateway: Gateway, machine: MachineView) -> Undo:
     """Read the schedules of an override that the first release made, and return how to remove it.
 
+    That release overrode a machine by creating schedules for it, and pointing `spec.schedule` at them.
     A failed read raises no error, so that a user who cannot read schedules can still override other machines.
-    That release overrode a machine by pointing `spec.schedule` at schedules that it created for it.
     """
     schedules = {}
     unreadable = ""
@@ -50,7 +50,7 @@ async def delete_schedules(gateway: Gateway, undo: Undo) -> None:
         except ApiError as error:
             echo_remarks(warnings=[f"{shown} is unused, but was not deleted: {error}"])
         else:
-            # The manifests that were printed for Git had no owner.
+            # A schedule without an owner reference comes from manifests that were printed for Git.
             in_git = "" if meta.owners else "; if the override is in Git, revert it there too"
             click.echo(f"deleted {shown}{in_git}", err=True)
 

@@ -152,6 +152,7 @@ def require_agent(pattern: FleetPattern, *, has_programs: bool, programs_hint: s
         raise click.UsageError("--on-load needs --away-for: for how long the load has to be low, such as 10m")
     for option in ("--away-for", "--keep-awake", "--wake-up", "--owner-first"):
         parameter = option.removeprefix("--").replace("-", "_")
+        # `agent_note` is empty exactly if the machines get no agent.
         if given[parameter] and not agent_note(pattern.machine, has_programs=has_programs):
             trigger_flags = " or ".join(trigger.option for trigger in FLAG_TRIGGERS)
             raise click.UsageError(

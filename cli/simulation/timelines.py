@@ -56,7 +56,7 @@ def _machine_texts(run: Run, render: Callable[[MachineStory], str]) -> Iterator[
     machine's names.
     """
     for story, text in once_per_group(run.machines, run.groups, lambda group: render(group.representative)):
-        # YAML has a placeholder in quotes, so names such as `007` and `no` stay text.
+        # In YAML, each placeholder is in quotes. So a name such as `007` or `no` needs no quoting of its own.
         yield story.with_names(text)
 
 

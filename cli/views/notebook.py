@@ -42,7 +42,7 @@ def page_of_run(run: Run, timezone: str | None) -> Page:
     require("timezone", timezone, str | None, "the name of a time zone, such as Europe/London")
     kept = {story.key for story in run.machines}
     fleet = attrs.evolve(run.fleet, machines=tuple(it for it in run.fleet.machines if it.key in kept))
-    # The command refuses such a fleet. Here, the page must not pass for the whole one.
+    # Show the manifests that could not be simulated, so that the page is not mistaken for the whole fleet.
     refused = [f"not simulated: {problem}" for problem in run.problems[:_MOST_ROWS]]
     if len(run.problems) > _MOST_ROWS:
         refused.append("run.problems has more")

@@ -275,7 +275,8 @@ def _model_encoder(model: type, converter: cattrs.Converter) -> Callable[[Any], 
         field.name: override(rename=json_names.get(field.name), omit=field.name not in json_names)
         for field in attrs.fields(model)
     }
-    # Such a field has an empty default, so that programs can read it without a test for None.
+    # A field that a rule requires only in some cases has an empty default instead of None, so that programs
+    # need no test for None. That default must not be sent as a value.
     required_by_rule = {rule.field for rule in schema_of(model).bounds.rules if rule.requires}
     for field in attrs.fields(model):
         if json_names.get(field.name) in required_by_rule:

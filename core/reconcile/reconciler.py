@@ -177,7 +177,7 @@ class Reconciler:
         """Cordon the Node and delete its pods if a reclaim or the kill switch wants the host back.
 
         This is the fallback for a `reconcile` that is slow or blocked, so it runs concurrently and needs no
-        stored status. It first leaves `reconcile` `HEAD_START` seconds to end the pods itself.
+        stored status. It first waits `HEAD_START` seconds, in which `reconcile` may end the pods.
         """
         way = way_of(view)
         context = way.context_of(self._observe(view, memory), self.clock.now(), self.policy)
@@ -189,6 +189,7 @@ class Reconciler:
         head_start_ends = memory.head_start_until(self.clock.monotonic(), owner_waits=node is not None)
         if head_start_ends is not None:
             return Result(Progress.WAITING, at=(head_start_ends,))
+        # The call above has updated `memory.stops_work`, which decides whether the Node's pods are watched.
         if was_stopping_work or memory.stops_work:
             self.observer.follow(view, memory)
         if node is None:
@@ -197,11 +198,11 @@ class Reconciler:
         if outcome.evicted:
             memory.evicted |= outcome.evicted
             memory.pods_stopped_at = context.removal_time
-        # The pods may be in the cache already, and no event ends the back-off of those that keep coming back.
+        # Pods that come back after each eviction are deleted with a back-off. No watch event marks its end.
         requeue_at = (self.clock.monotonic() + HEAD_START,) if context.obs.returning else ()
         result = Result(
             Progress.OUTDATED if outcome.outdated else Progress.DONE,
-            again=not was_stopping_work,
+            again=not was_stopping_work,  # if the pods are cached already, no watch event starts a second run
             at=requeue_at,
         )
         return result if outcome.failed is None else result.failed(outcome.failed)
@@ -222,7 +223,8 @@ class Reconciler:
         """Perform the actions of a decision. If one deletes the Node, update the watches at once."""
         outcome = await self.performer.perform(view, decision.groups)
         if any(isinstance(action, DeleteNode) for action in actions_in(decision.groups)):
-            # End the stream of its pods before that opens a connection: the next reconcile is not urgent.
+            # Stop the watch of the Node's pods before it opens a connection. The next reconcile would stop
+            # it, too, but is not urgent and may come late.
             self.observer.follow(view, memory)
         return outcome
 
@@ -241,8 +243,8 @@ class Reconciler:
     def _observe(self, view: MachineView, memory: Memory) -> Observation:
         """Return the observation for a decision: the caches, and what `memory` has from earlier reconciles.
 
-        If another machine with the same host has its kill switch on, name it, because it keeps this one out,
-        too.
+        The kill switch of another machine with the same host also keeps this machine out. The observation
+        then names that other machine.
         """
         cached = self.observer.observe(view, memory)
         obs = memory.recall(cached, self.clock.now(), self.clock.monotonic(), self.recording)

@@ -57,8 +57,9 @@ def urgency_of(
         return Urgency.REMOVAL
     if has_host and (_may_have_to_leave(machine, provider) or _host_is_stopping(node)):
         return Urgency.REMOVAL
-    only_lacks_report = created and not is_lent(status)
-    return Urgency.CHANGE if changed and not only_lacks_report else Urgency.ROUTINE
+    # No host waits for the status write that only records a new Machine.
+    only_status_lags = created and not is_lent(status)
+    return Urgency.CHANGE if changed and not only_status_lags else Urgency.ROUTINE
 
 
 def _host_is_stopping(node: NodeView | None) -> bool:

@@ -191,9 +191,9 @@ class Schedule:
     def _next_change(self, second: int, *, state: bool) -> int | None:
         """Return the first Unix second after `second` whose answer is not `state`, the answer at `second`.
 
-        Return None if it never changes. The line knows only local times. So the search goes through the
-        ranges of constant UTC offset, and reads the local clock again at the end of each. That handles
-        daylight saving time.
+        Return None if it never changes. `_line` has the edges, the local times at which the schedule opens or
+        closes. To handle daylight saving time, the search goes through the ranges of constant UTC offset, and
+        reads the local clock again at the end of each.
         """
         line = self._line
         while second <= LAST_SECOND:
@@ -218,16 +218,16 @@ class Schedule:
     def _last_change(self, second: int, *, state: bool) -> int | None:
         """Return the Unix second since which the answer has been `state`, the answer at `second`.
 
-        Return None if it has never changed. The line knows only local times. So the search goes back through
-        the ranges of constant UTC offset. It skips ranges that are more than `SLACK`, the largest clock
-        change, from any edge.
+        Return None if it has never changed. `_line` has the edges, the local times at which the schedule
+        opens or closes. To handle daylight saving time, the search goes back through the ranges of constant
+        UTC offset. It skips ranges that are more than `SLACK`, a bound for any clock change, from every edge.
         """
         line = self._line
         while second > FIRST_SECOND:
             offset_start, _, offset = self._offsets.at(second)
             local = second + offset
             if line.state(local) != state:
-                return second + 1
+                return second + 1  # a clock change right after `second` has changed the answer
             last_edge = line.before(local)
             if last_edge is not None and last_edge - offset > offset_start:
                 return last_edge - offset if last_edge - offset > FIRST_SECOND else None

@@ -82,7 +82,8 @@ def _gap_advice(spec: ScheduleSpec, closes: int, opens: int) -> tuple[str, str, 
     closes_at_midnight = closes % DAY == 0
     new_end = min(opens, (day + 1) * DAY)
     for window in windows:
-        # An end that passes the start of its own window would shorten the window by a day.
+        # A window cannot last more than a day: a later `end` would mean a time on the day of its start. The
+        # `close` of an override has no such limit.
         can_end_later = new_end - window.start <= DAY or window.end_field.endswith("close")
         if window.end == closes and not closes_at_midnight and can_end_later:
             new_clock = format_clock(new_end) if new_end % DAY else "24:00"
@@ -110,6 +111,7 @@ def _windows_on(spec: ScheduleSpec, day: int) -> Iterator[_LocalWindow]:
     for index, override in enumerate(spec.overrides):
         if any(days.first <= day <= days.last for days in map(days_of, override.dates)):
             path = f"overrides[{index}]"
+            # Without `open` or `close`, use a time so far away that no gap touches it.
             opens = grammar.seconds(override.open) if override.open else -WEEK
             closes = grammar.seconds(override.close) if override.close else WEEK
             yield _LocalWindow(f"{path}.open", f"{path}.close", midnight + opens, midnight + closes)

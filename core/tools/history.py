@@ -141,7 +141,7 @@ def is_lost(period: Period) -> bool:
 
 
 def lost_in_a_row(history: MachineHistory) -> int:
-    """Return how many of the most recent windows in a row were lost to faults. Gaps are skipped."""
+    """Return how many of the latest windows in a row were lost to faults. Gaps in the record are skipped."""
     windows = [each for each in reversed(history.windows) if not each.unwatched]
     return next((count for count, each in enumerate(windows) if not is_lost(each)), len(windows))
 

@@ -54,7 +54,7 @@ async def _check_child_cluster(
         gateway = await child_gateway(management, key, allow_local=allow_local)
     except ApiError as error:
         return [unread(subject, error)]
-    # A tenant may have written anything there. The other child clusters are checked in any case.
+    # A tenant may have written anything into the Secret. An error must not stop the other checks.
     except Exception as error:  # noqa: BLE001
         own_error = error if isinstance(error, FivespotError) else None
         failure = unreachable(own_error, str(error) or type(error).__name__)

@@ -95,7 +95,7 @@ async def _check_volumes(
         return [unread(subject, error)]
     claims: Sequence[Object] = ()
     if tied:
-        # Claims only spare volumes, so without them the report errs towards a warning.
+        # The claims only serve to skip ephemeral volumes. If they cannot be read, those get a warning, too.
         with contextlib.suppress(ApiError):
             claims = (await gateway.list(_CLAIMS)).items
     return stranded(tied, claims, subject)

@@ -137,7 +137,7 @@ class WorkerLoop:
                 task.cancel()
 
     def _start_workers(self, group: asyncio.TaskGroup, reconcile: Reconcile) -> list[asyncio.Task[None]]:
-        """Start the regular workers of each urgency, and the spare ones for those of the lowest urgency."""
+        """Start the regular workers of each urgency, and spare ones that help while many workers are busy."""
 
         def start(min_urgency: Urgency, *, min_busy_workers: int) -> asyncio.Task[None]:
             worker = self._run_worker(reconcile, min_urgency, min_busy_workers)
@@ -146,7 +146,7 @@ class WorkerLoop:
         tasks = []
         for urgency, count in self._workers.items():
             tasks += [start(urgency, min_busy_workers=0) for _ in range(count)]
-        least_urgent = max(self._workers)
+        least_urgent = max(self._workers)  # a higher value is less urgent
         tasks += [
             start(least_urgent, min_busy_workers=self._workers[least_urgent]) for _ in range(_SPARE_WORKERS)
         ]
@@ -193,7 +193,7 @@ class WorkerLoop:
 
         A key that is now less urgent than `min_urgency` is left to other workers.
         """
-        # The last step may have done the urgent part.
+        # The reconcile that has just ended may have done the urgent work, so compute the urgency again.
         self._queue.lower_urgency(key, self._urgency(key))
         return self._queue.again(key, min_urgency)
 

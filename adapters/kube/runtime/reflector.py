@@ -199,8 +199,8 @@ class Reflector(Generic[V]):
     async def _list(self) -> float:
         """List the objects into the cache, and report the changes. Return the seconds until the next step.
 
-        The first list of a `brief` reflector comes from the server's cache, and its watch starts a moment
-        later. That saves a connection if the cache is dropped by then.
+        A `brief` reflector may be needed only for a moment. Its first list comes from the API server's cache,
+        and its watch is delayed. That saves a connection if the reflector is stopped during the delay.
         """
         was_served = self._state.served
         from_server_cache = self._brief and not self.synced.is_set()
@@ -260,8 +260,9 @@ class Reflector(Generic[V]):
             error = raised
         lasted_seconds = self._clock.monotonic() - begun
         self._interrupted = error is not None or abs(lasted_seconds - timeout_seconds) > _TIMEOUT_TOLERANCE
-        # A restored server may have passed our version by the time that it answers.
-        if isinstance(error, Unavailable) and error.request.verb == "list":
+        could_not_check_for_restore = isinstance(error, Unavailable) and error.request.verb == "list"
+        if could_not_check_for_restore:
+            # List again. A later check could miss a restore, because the versions may have caught up by then.
             self._state.expired()
         # Events followed by "too old" are no progress, so the back-off must not start again.
         made_progress = got_event and not isinstance(error, Gone | NotFound)

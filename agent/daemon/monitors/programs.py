@@ -62,7 +62,10 @@ class Programs:
     def __init__(
         self, procfs: Procfs, config: AgentConfig, telemetry: Telemetry, report: Callable[[str, str], bool]
     ) -> None:
-        """Prepare to match the host's processes with the program list in `config`."""
+        """Prepare to match the host's processes with the program list in `config`.
+
+        `report` gets the reason and the executable of a match. If it returns False, the next scan retries.
+        """
         self._procfs = procfs
         self._telemetry = telemetry
         self._report = report
@@ -78,9 +81,9 @@ class Programs:
         self._matching: dict[int, _MatchingProcess] = {}
         self._pids_to_reread: set[int] = set()
         self._logged_hangs: dict[int, int] = {}
-        """The start of each process of which a read has hung."""
+        """By pid, the start time of each process for which a read of /proc has hung."""
         self._excluded_by_arguments: dict[int, tuple[int, bytes]] = {}
-        """The start and name of each process that its arguments have excluded."""
+        """By pid, the start time and name of each process that does not count because of its arguments."""
 
     @property
     def can_read_next(self) -> bool:
@@ -118,8 +121,11 @@ class Programs:
         }
 
     def _is_still_listed(self, process: _MatchingProcess, old_matcher: Matcher) -> bool:
-        """Whether the present list has each entry of the old one by which the process may have matched."""
-        if process.earlier is None:
+        """Whether a process stays a match after the program list has changed.
+
+        It does if the new list has all patterns of `old_matcher` that may have caused its hit.
+        """
+        if process.earlier is None:  # no hit is recorded, because the read hung
             return True
         hit = process.earlier.hit
         return old_matcher.entries_of(hit).issubset(self._matcher.entries_of(hit))
@@ -214,10 +220,14 @@ class Programs:
             self._handle_miss(facts.pid, reading)
 
     def _was_excluded_by_arguments(self, facts: ProcessFacts) -> bool:
-        """Whether an earlier read has excluded this process. If so, a hang must not make it count by name."""
+        """Whether an earlier read has found that this process does not count, because of its arguments.
+
+        A read that hangs has only the name, and must not turn such a process into a match.
+        """
         return self._excluded_by_arguments.get(facts.pid) == (facts.started, facts.comm)
 
     def _update_exclusion_by_arguments(self, facts: ProcessFacts, result: MatchResult) -> None:
+        """Remember whether the arguments exclude this process, for a later read of it that hangs."""
         if result in _MISSES_BY_ARGUMENTS:
             self._excluded_by_arguments[facts.pid] = facts.started, facts.comm
         else:
@@ -248,6 +258,7 @@ class Programs:
             process = _MatchingProcess(facts.started)
             self._matching[facts.pid] = process
         is_new_hit = process.earlier is None or process.earlier.hit != hit
+        # Store the hit for later reads of this process. After a hang, it is only a guess from the name.
         if is_new_hit and not facts.hangs:
             process.earlier = Earlier(hit, facts.started, facts.exe, facts.comm)
         return process

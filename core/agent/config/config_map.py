@@ -67,8 +67,9 @@ def data_for(text: str) -> dict[str, str]:
 def text_in(data: Mapping[str, Any]) -> str:
     """Return the `reclaim.toml` that the agent should use from its ConfigMap's `data`; empty without one.
 
-    The full text counts only while the simplified one agrees with it: after a rollback, an older controller
-    updates only the latter.
+    `data` may have two texts: the full one, and a simplified one for old agents (`data_for`). After a
+    rollback, an older controller updates only the simplified text. So the full text is used only while the
+    two agree.
     """
     simplified = data.get(AGENT_CONFIG_KEY)
     full = data.get(FULL_KEY)

@@ -117,9 +117,9 @@ class Matcher:
     ) -> MatchResult:
         """Return whether a process is one of the owner's listed programs: a Hit, a Miss, or Undecided.
 
-        A miss needs neither `cgroup` nor `lineage`. A hit without `cgroup` is undecided, and so is one
-        without `lineage` if the agent has no cgroup of its own.
-        The caller reads an undecided process again. A Miss names the exclusion, if one applies.
+        A Miss names the exclusion, if one applies. Undecided means that the caller has to read the process
+        again. That is the result if a pattern matches, but `facts` lacks what the exclusions need: `cgroup`,
+        and also `lineage` if the agent has no cgroup of its own. An exec in progress may cause it, too.
 
         Args:
             facts: the process.
@@ -169,7 +169,7 @@ class Matcher:
         return _first_hit(wanted, facts, comm_is_old=False)
 
     def entries_of(self, hit: Hit) -> frozenset[Pattern]:
-        """Return the patterns that may have caused a hit. They differ only in their prefixes.
+        """Return the patterns that may have caused a hit: its text with any prefix, such as `exact:`.
 
         After a change of the program list, the caller compares these to decide whether an earlier hit still
         counts.
@@ -250,7 +250,10 @@ class _Group:
         return None
 
     def _may_have_full_name(self, facts: ProcessFacts, name: bytes) -> bool:
-        """Whether the first argument confirms a name that is cut in `comm`, or the read of it hangs."""
+        """Whether a process may be called `name`, of which `comm` has room for only the beginning.
+
+        argv[0] decides. If the read of the arguments hangs, the beginning has to be enough.
+        """
         if not facts.argv:
             return facts.hangs
         return self._fold(basename(facts.argv[0])) == name
@@ -290,7 +293,7 @@ class _Group:
         return None
 
     def words_in(self, argument: bytes) -> Iterator[str]:
-        """Yield the listed program names that occur in one argument as whole words, for a near miss."""
+        """Yield the listed program names that are whole words in one argument. That alone is no match."""
         for regex in (self._word_in_path, self._word_in_file_name):
             if regex is None:
                 continue

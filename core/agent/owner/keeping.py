@@ -51,8 +51,9 @@ class Keep:
         `authors` stores each user's end as seconds before the end of the whole keep. The caller needs the
         times to decide who may shorten the keep.
         """
-        if node is not None and self.node_uid:
-            end: datetime | None = later(self.until, -node.skew)
+        was_written = bool(self.node_uid)
+        if node is not None and was_written:
+            end: datetime | None = later(self.until, -node.skew)  # from the cluster's clock to the host's
         else:
             end = self.unwritten_end(node, now, uptime)
         if end is None:
@@ -68,13 +69,15 @@ class Keep:
         end_if_cluster_time = later(self.until, -node.skew) if node is not None else self.until
         was_written = bool(self.node_uid)
         if was_written:
-            # Only another plain Node gets it again. On the same Node, an administrator may remove the end.
+            # Write the keep again only to another plain Node. If the same Node lacks it, an administrator has
+            # removed it on purpose.
             lacks_keep = node is None or (node.is_plain and node.uid != self.node_uid)
             if lacks_keep and now < end_if_cluster_time:
                 return min(end_if_cluster_time, latest_end)
             return None
         if self.uptime is None:
-            # A reboot may have changed the clock. Take one by which the keep applies.
+            # The host has rebooted, which may have corrected its clock. So read `until` first as the host's
+            # time, then as the cluster's, and return the first result that is a plausible end.
             for end in (self.until, end_if_cluster_time):
                 if now < end <= latest_end:
                     return end
@@ -88,19 +91,19 @@ class Keep:
 def keep_of(ends: Mapping[int, datetime], now: datetime, uptime: float) -> Keep:
     """Return a keep, not yet written to a Node, that lasts until the latest of the users' end times.
 
-    `ends` has these times by uid. If it is empty, the result cancels the keep. The keep stores `uptime`, the
-    seconds since the boot, and each user's distance from the latest end. So a set clock does no harm.
+    `ends` has these times by uid. If it is empty, the result cancels the keep. `uptime` is the seconds since
+    the boot. The keep stores it, and relative times, so that a change of the wall clock does not affect them.
     """
     until = max(ends.values(), default=CANCELLED)
     authors = tuple((uid, (until - end).total_seconds()) for uid, end in ends.items())
-    return Keep(until, max((until - now).total_seconds(), 0), uptime, authors=authors)
+    return Keep(until, seconds=max((until - now).total_seconds(), 0), uptime=uptime, authors=authors)
 
 
 def keep_on(node: NodeState, before: Keep | None = None, *, written: bool = False) -> Keep | None:
     """Return the keep in a Node's `kept-until` annotation; None without one.
 
-    It takes the authors of `before` if both have the same end, or if `before` was just `written`.
-    `before` is the agent's own copy. Only that knows the authors, the users who asked for the keep.
+    The annotation does not name the authors, the users who asked for the keep. They are taken from `before`,
+    the agent's own copy, if that copy has the same end or was just `written` to the Node.
     """
     if node.kept_until is None:
         return None
@@ -133,18 +136,18 @@ def with_keeping(
 ) -> Match | None:
     """Return the match for which to request this Node back, taking the owner's keep into account.
 
-    `waiting` is the end of a keep that the Node does not have yet. A loan during a keep counts as a match,
-    because an older controller does not know the annotation.
-
-    If the Node cannot get the keep, as after repeated `refusals`, the match gets a reason with a lasting
-    hold. Only that prevents an endless series of loans and requests.
+    A match is a cause for a request, such as a running program; None means that there is no cause. `waiting`
+    is the end of a keep that the Node does not have yet. `refusals` counts the refused writes of that end.
     """
     is_kept = node.is_kept(now) if waiting is None else now < waiting
     if match is None:
         if not is_kept or node.is_idle:
             return None
+        # The host is lent during a keep, as by an older controller that does not know `kept-until`.
         match = Match(reason=KEEP_REASON, at=now, uptime=0, uid=node.loan_id)
     node_cannot_get_keep = not node.is_plain or (is_kept and refusals >= REFUSED_FOR_GOOD)
     if match.reason == KEEP_REASON and node_cannot_get_keep:
+        # Without `kept-until`, the hold for KEEP_REASON ends at once, so loans and requests would alternate
+        # without end. The hold for this other reason lasts.
         return attrs.evolve(match, reason=_UNRECORDED)
     return match

@@ -58,7 +58,8 @@ def _assigned_values(lines: Iterable[str], settings_by_name: Mapping[str, Settin
 def sysctl_changes(current: Values, originals: Values, *, lent: bool) -> Changes:
     """Return the changes that restore the original sysctls; no writes while the host is `lent`.
 
-    A sysctl that no longer has the kubelet's value was set by another program, and is left alone.
+    During a loan, the result only has the originals to restore later. A sysctl that no longer has the
+    kubelet's value was set by another program, and is left alone.
     """
     to_restore = {}
     for setting, original in originals.items():
@@ -73,4 +74,4 @@ def sysctl_changes(current: Values, originals: Values, *, lent: bool) -> Changes
 def is_kubelet(stat: str) -> bool:
     """Whether this text of /proc/PID/stat is that of a running kubelet."""
     parsed = parse_stat(stat.encode())
-    return parsed is not None and is_of_kubernetes(parsed.comm, parsed.state, b"")
+    return parsed is not None and is_of_kubernetes(parsed.comm, parsed.state, cgroup=b"")

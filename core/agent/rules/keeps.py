@@ -24,6 +24,7 @@ def on_keep_requested(state: AgentState, event: KeepRequested, clocks: Clocks) -
     new_ends = ends_after(old_ends, event.asker, event.until, clocks.now)
     overruled_by = overruling_author(new_ends, event.until)
     had_own_end = uid in old_ends
+    # If another user keeps the host for longer, the asker may only change an end that the asker already has.
     if overruled_by is None or had_own_end:
         keep = keep_of(new_ends, clocks.now, clocks.uptime)
     state = evolve(state, keeping=evolve(state.keeping, keep=keep, overruled_by=overruled_by))
@@ -78,8 +79,8 @@ def adopt_keep_of_node(state: AgentState, clocks: Clocks, written: WriteKeep | N
     """Replace the agent's copy of the keep by the Node's, and clear the failures of earlier writes.
 
     Call this when the Node needs no `WriteKeep`, or has just got the one in `written`.
-    From then on the Node's annotation counts, so an administrator can remove it. The copy stays if the user
-    has changed it during the write, or if the Node may still turn out to be one that can be kept.
+    From then on the Node's annotation counts, so an administrator can remove it. The agent's copy stays if
+    the user has changed it during the write, or if the Node is not plain yet but may still need the keep.
     """
     node = state.node
     keeping = state.keeping
@@ -88,7 +89,7 @@ def adopt_keep_of_node(state: AgentState, clocks: Clocks, written: WriteKeep | N
     keep = keeping.keep
     unwritten_end = undelivered_end(state, clocks)
     has_plain_node = keeping.has_plain_node or node.is_plain
-    # A Node of Cluster API cannot be kept. A plain Node looks the same until its machine claims it.
+    # Only a plain Node can get a keep. Until its machine claims it, it looks like a Node of Cluster API.
     may_be_plain = has_plain_node or node.claimed or not node.managed
     needs_no_write = unwritten_end is not None and (unwritten_end <= clocks.now or not may_be_plain)
     changed_during_write = written is not None and written.keep != keep

@@ -50,10 +50,11 @@ def wanted_sleep(state: AgentState, clocks: Clocks) -> Sleep:
     # A wrong wall clock, here or on the controller, must not extend the lease.
     if wanted is Sleep.BLOCKED and clocks.uptime - state.lock.lease_seen_at >= LEASE.total_seconds():
         return Sleep.EXPIRED
-    # A closed Node gets no request, so only the agent knows of one during the wait for a loan.
+    # If the owner runs `request` while the host waits for a loan, allow sleep. `node` cannot show such a
+    # request, because the agent writes none on a closed Node.
     by_hand_at = state.requests.by_hand_at
     if wanted is Sleep.AWAITS_LOAN and by_hand_at is not None:
-        waiting_since = loan_alarms(node)[0]
+        waiting_since = loan_alarms(node)[0]  # the first alarm for the loan begins the wait
         if waiting_since <= by_hand_at <= clocks.now:
             return Sleep.ALLOWED
     return wanted
@@ -80,7 +81,8 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
 def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResult:
     """Record the Node's `awake-until` if it has changed, and when the agent first saw the new value.
 
-    The sleep lock expires by that uptime, too, so that a wrong wall clock cannot keep the host awake.
+    `awake-until` is a lease for the sleep lock. The lock also expires by the uptime since the value was first
+    seen, so that a wrong wall clock cannot keep the host awake.
     """
     node = event.node
     lease = None if node.awake_until is None else later(node.awake_until, node.skew)
@@ -98,7 +100,8 @@ def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> StepRe
     old_lock = state.lock
     lid = lid_after(old_lock.lid, event.lid, on_battery=event.on_battery)
     needed = sleep.needed_sleep(lid, on_battery=event.on_battery)
-    # On mains, only a lid that the agent has seen open shows that a person wants a sleep.
+    # On mains power, a closed lid asks for a suspend only if the agent has seen it open before. A laptop
+    # whose lid was closed all along has not been refused a suspend.
     has_prevented = old_lock.kept_awake and (event.on_battery or old_lock.lid is Lid.OPEN)
     owed_since = sleep.owed_since(old_lock.owed_since, needed, clocks.now, kept_awake=has_prevented)
 
@@ -114,12 +117,14 @@ def on_power_read(state: AgentState, event: PowerRead, clocks: Clocks) -> StepRe
 
 
 def _take_or_release_lock(state: AgentState, needed: Sleep | None, *, is_lock_current: bool) -> StepResult:
-    """Take the sleep lock if it is wanted and no sleep is `needed` for lid or battery; else release it.
+    """Take the sleep lock if the cluster wants it and the host need not sleep; else release it.
 
-    `is_lock_current`: logind still has our lock, and that lock has the right `blocks_idle`.
+    `needed` is why the host must be free to sleep, for its lid or battery; None if it need not be.
+    `is_lock_current` says that logind still has our lock, and that this lock has the right `blocks_idle`.
     """
     lock = state.lock
-    if lock.wanted not in LOCK_REASONS:
+    is_lock_wanted = lock.wanted in LOCK_REASONS
+    if not is_lock_wanted:
         return _enter_lock_state(state, lock.wanted)
     if needed is not None:
         return _enter_lock_state(state, needed)
@@ -184,7 +189,7 @@ def _start_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult
     if wanted not in LOCK_REASONS:
         state, actions = _enter_lock_state(state, wanted).after(*actions)
     owes_suspend = lock.owed_since is not None
-    # By day, logind and the battery are read only to notice that a laptop leaves its dock.
+    # A docked lid is read even without a lock, to notice when the laptop leaves its dock.
     if wanted in LOCK_REASONS or lock.kept_awake or owes_suspend or lock.lid is Lid.DOCKED:
         with_sessions = owes_suspend or clocks.uptime >= lock.sessions_due_at
         return _start_call(state, ReadPower(with_sessions)).after(*actions)
@@ -194,14 +199,15 @@ def _start_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult
 def _record_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResult:
     """Record the time of a check, and whether 5-Spot's lock or wake-up timer has kept the host awake.
 
-    Only then may the agent owe a suspend. A suspend since the last check settles an owed one.
+    Only a host that 5-Spot has kept awake can be owed a suspend. If the host has slept since the last check,
+    the agent no longer owes the earlier suspend.
     """
     last_check = state.lock.checked_at
     kept_awake = state.lock.state in LOCK_REASONS
     has_slept = last_check is not None and clocks.has_slept_since(last_check)
     lid = state.lock.lid
     if lid is Lid.OPEN and (has_slept or not kept_awake):
-        lid = None  # it may have been closed unnoticed
+        lid = None  # unknown: it may have been closed while the agent did not watch it
     actions: tuple[Action, ...] = ()
     if last_check is not None and has_slept:
         state, actions = _forget_owed_suspend(state)
@@ -214,8 +220,9 @@ def _record_check(state: AgentState, wanted: Sleep, clocks: Clocks) -> StepResul
 def _with_idle_blocking(lock: SleepLock, power: PowerRead, clocks: Clocks) -> SleepLock:
     """Return the lock's state with `blocks_idle` updated, if `power` has a new read of the sessions.
 
-    KDE Plasma ignores the weak sleep lock, and would ask for a password. It does respect a lock for `idle`.
-    While its screen is locked, that lock does not keep the screen on.
+    KDE Plasma ignores our weak sleep lock: it would try to suspend the idle host, and ask for a password. It
+    does respect a lock for `idle`. The agent blocks `idle` only while a Plasma's screen is locked, because
+    the lock then does not keep the screen on.
     """
     has_read_sessions = lock.call == ReadPower(with_sessions=True) and not power.problem
     if not has_read_sessions:

@@ -35,7 +35,7 @@ def needs_sessions(state: AgentState) -> bool:
 def load_limit(state: AgentState) -> float | None:
     """Return the Node's `onLoad` limit in cores; None if the load need not be measured.
 
-    The limit applies whichever program list the agent uses.
+    The limit comes from the Node, so it applies even if the agent's program list lacks the trigger.
     """
     node = state.node
     return None if node is None else node.load_limit
@@ -50,7 +50,7 @@ def _unlock_state(state: AgentState) -> TriggerState | None:
     if not needs_sessions(state):
         return None
     desktop = state.watch.desktop
-    if desktop.problem != "":
+    if desktop.problem != "":  # also None, while the monitor starts
         return TriggerState(desktop.problem)
     node = state.node
     is_in_use = desktop.sign not in {None, Sign.UNKNOWN}
@@ -71,10 +71,10 @@ def _load_state(state: AgentState) -> TriggerState | None:
         if LOAD not in state.scans.config.triggers:
             return None
         if state.node is None:
-            return TriggerState(problem=None)
-        # A heartbeat must not confirm a limit that has not arrived.
+            return TriggerState(problem=None)  # not known until the Node is read
+        # Report a problem, so that the heartbeat does not confirm `onLoad` before the Node has the limit.
         return TriggerState("its Node has no limit; set spec.reclaim.onLoad", sign=None)
-    if state.watch.load_problem != "":
+    if state.watch.load_problem != "":  # also None, while the monitor starts
         return TriggerState(state.watch.load_problem)
     usage = state.watch.usage
     sign = usage.sign(limit)

@@ -95,7 +95,7 @@ def _shared_host_warning(context: CapiContext) -> str:
 def _has_orphaned_node(context: CapiContext) -> bool:
     """Whether a Node of this machine is still in the cluster without a Machine, so the host is not back.
 
-    A Node that cannot be read counts if status already records it, and a deadline for its return.
+    A Node that cannot be read counts if status already records that Node, and has a `returnDeadline`.
     """
     if isinstance(context.obs.last_node, Absent):
         return False

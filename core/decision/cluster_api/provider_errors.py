@@ -9,16 +9,17 @@ from fivespot.core.decision.observation import CapiMachineView
 def failure_of(context: CapiContext, capi: CapiMachineView) -> str:
     """Return why the Machine fails; empty if it does not.
 
-    Cluster API never clears a failure that it has copied, and copies none from k0smotron 2.x. So the
-    providers' own objects come first. Once there is a provider id, a failure counts only while both the
-    Machine and a provider report it.
+    Cluster API copies failures from the infrastructure and bootstrap objects to the Machine. But it never
+    clears the copy, and copies none from k0smotron 2.x. So a failure on those two objects is preferred. Once
+    the host is provisioned, a failure counts only while both the Machine and one of those objects report it.
     """
     infrastructure = value_of(context.infrastructure)
     bootstrap = value_of(context.bootstrap)
     provider_failure = next(
         (view.failure for view in (infrastructure, bootstrap) if view is not None and view.failure), ""
     )
-    if capi.provider_id or (infrastructure is not None and infrastructure.done):
+    is_provisioned = bool(capi.provider_id) or (infrastructure is not None and infrastructure.done)
+    if is_provisioned:
         return provider_failure if capi.failure else ""
     return provider_failure or capi.failure
 

@@ -64,18 +64,21 @@ class _RuleInputs(NamedTuple):
 
 def _waits_while_closed(inputs: _RuleInputs) -> bool:
     """Whether a closed Node waits for its owner: it does until the agent reports that the owner is away."""
-    # No agent can be asked on a Node that is not Ready, or during a pause. The gate reports these.
+    # The controller cannot ask the agent on a Node that is not Ready, or begin an ask during a pause. Other
+    # rules keep such a Node closed, and report the real cause instead of the owner.
     if not inputs.node.ready:
         return False
     if names.PAUSED in inputs.obs.machine.metadata.annotations and not is_asked(inputs.node, inputs.now):
         return False
-    return not (inputs.away and has_taint(inputs.node))
+    has_closed_taint = has_taint(inputs.node)
+    return not (inputs.away and has_closed_taint)
 
 
 def _cancels_opening(inputs: _RuleInputs) -> bool:
     """Whether an opening is called off, because the agent has not repeated in time that the owner is away.
 
-    The repetition is needed because the first report may be from an agent that has died since.
+    The repetition is needed because the first report may be from an agent that has died since. A heartbeat
+    that does not report the owner as away calls the opening off before the deadline.
     """
     if inputs.opening_deadline is None or inputs.now >= inputs.opening_deadline:
         return True
@@ -100,9 +103,10 @@ def _keeps_ignoring_trigger(inputs: _RuleInputs) -> bool:
     spec = inputs.obs.machine.spec
     if spec is None or not (ignored := ignored_triggers(spec.triggers, inputs.node)):
         return False
-    # A restart forgets the heartbeats. That must not cancel a removal that waits for its turn.
     removal = inputs.obs.machine.status.shutdown
-    if removal is not None and removal.cause == Decider.OWNER.value:
+    is_closing_for_owner = removal is not None and removal.cause == Decider.OWNER.value
+    if is_closing_for_owner:
+        # A restart of the controller resets `repeated_for`, which must not cancel this removal.
         return True
     beat = inputs.obs.heartbeat
     return beat is not None and any(
@@ -116,7 +120,8 @@ def _keeps_draining(inputs: _RuleInputs) -> bool:
     removal = inputs.obs.machine.status.shutdown
     if not inputs.away or beat is None or not beat.renewed or beat.age >= _ANSWER_COUNTS:
         return True
-    # Only an answer after its start cancels a removal, and none starts during a pause.
+    # The report cancels a removal only if it came after the start of that removal. There may be no removal
+    # to cancel, because none starts during a pause.
     answered_at = inputs.now - inputs.obs.clock_set_by - beat.age
     return removal is not None and (removal.started_at is None or answered_at < removal.started_at)
 
@@ -150,6 +155,7 @@ def owner_facts(
     away = reply is not None and reply.is_away
     opening_deadline = None
     if state is _State.OPENING and since is not None and since <= now:
+        # The agent has `scan_wait` to repeat that the owner is away. Once it has, the Node gets more time.
         opening_deadline = later(since, _ANSWER_COUNTS if away else policy.scan_wait)
     check_at = _next_check(node, opening_deadline, now, policy)
     owner_has_host = _OWNER_WAITS[state](_RuleInputs(obs, node, now, away, opening_deadline))
@@ -174,7 +180,7 @@ def _waiting_message(machine: MachineView, node: NodeView, reply: Heartbeat | No
     """Say what the Node waits for: the confirmation of a trigger, its agent's reply, or the owner."""
     if machine.spec is not None and (ignored := ignored_triggers(machine.spec.triggers, node)):
         return messages.awaits_trigger(node.name, ignored[0])
-    if reply is None or reply.is_away:
+    if reply is None or reply.is_away:  # if the Node waits in spite of "away", it needs a newer reply
         return messages.awaits_agent(node.name, away_for)
     lock_unreported = reply.answer is OwnerReport.LOCK_UNREPORTED
     return messages.awaits_owner(node.name, away_for, lock_unreported=lock_unreported)
@@ -188,7 +194,7 @@ def _state_of(machine: MachineView, node: NodeView, lent_since: datetime | None)
     if lent_since is None:
         return _State.CLOSED
     tainted = has_taint(node)
-    # A removal, the taint and our cordon: any two show a drain. One may be yet to come, or gone already.
+    # Two of these three signs prove a drain. The third may not be written yet, or may be removed already.
     signs_of_drain = (machine.status.shutdown is not None, tainted, names.CORDONED_BY in node.annotations)
     if sum(signs_of_drain) > 1:
         return _State.DRAINING
@@ -202,10 +208,12 @@ def _kept_until(machine: MachineView, node: NodeView, now: datetime) -> datetime
     """
     if (until := keys.KEPT_UNTIL.on(node)) is None or until <= now:
         return None
-    # The end in status has passed this check before. If it fails now, our own clock was set back.
-    if until == machine.status.kept_until or until <= later(now, LONGEST_KEEP + _CLOCKS_DIFFER):
+    # An end that was accepted once stays valid, even if the controller's clock is set back afterwards.
+    was_accepted = until == machine.status.kept_until
+    if was_accepted or until <= later(now, LONGEST_KEEP + _CLOCKS_DIFFER):
         return until
-    # Whole hours, or status would change in each reconcile until the Node has the new end.
+    # Round to the hour. Otherwise the cap, and so status, would change in each reconcile until the capped end
+    # is written to the Node.
     return later(now, LONGEST_KEEP).replace(minute=0, second=0, microsecond=0)
 
 

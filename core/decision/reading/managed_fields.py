@@ -37,7 +37,8 @@ def has_request(metadata: Mapping[str, Any]) -> bool:
 def requested_at(metadata: Mapping[str, Any]) -> datetime | None:
     """Return when the reclaim request of a Node was stored; None without one, or if unknown.
 
-    The agent is also the manager of its heartbeat, but writes none while its Node has a request.
+    This is the time of the `managedFields` entry that owns the request. A heartbeat would update the same
+    entry, but the agent writes no heartbeat while its Node has a request.
     """
     if not has_request(metadata):
         return None
@@ -45,7 +46,10 @@ def requested_at(metadata: Mapping[str, Any]) -> datetime | None:
 
 
 def is_placed(metadata: Mapping[str, Any]) -> bool:
-    """Whether the creator of a pod has written its `nodeName`. The scheduler's binding leaves no entry."""
+    """Whether the creator of a pod has chosen its Node, and not the scheduler.
+
+    Only then does an entry of `managedFields` own `spec.nodeName`: the scheduler's binding adds no entry.
+    """
     specs = (part(part(entry, "fieldsV1"), "f:spec") for entry in entries(metadata, "managedFields"))
     return any("f:nodeName" in spec for spec in specs)
 

@@ -40,11 +40,11 @@ def request_on(node: NodeView | None) -> Request | None:
 
 
 def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | None) -> bool:
-    """Whether a request was meant for the previous Machine: it is on its Node, and older than this Machine.
+    """Whether a request is left from the previous Machine, so that the controller clears it and goes on.
 
-    Once status records a Node, every request counts. So does one with a missing or malformed time, because
-    workstation clocks are often wrong. If the Machine could not be read, its creation time in status is used.
-    Only one request is cleared for each Machine: a request that is written after that counts.
+    A stale request is on the previous Machine's Node, and is older than the present Machine, `capi`. If
+    `capi` is None, its creation time comes from status. No request is stale once status records a Node. Nor
+    is a request with a missing or malformed time, because workstation clocks are often wrong.
     """
     status = machine.status
     if status.node_ref is not None:
@@ -57,6 +57,7 @@ def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | Non
     recorded_uid = status.machine_ref.uid if status.machine_ref is not None else None
     machine_uid = capi.metadata.uid if capi is not None else recorded_uid
     if record is not None and record.stale_cleared_for == machine_uid:
+        # Only one request is cleared for each Machine. A request that is written after that one counts.
         return record.requested_at == request.requested_at
     return _had_earlier_machine(status, request.node_uid)
 
@@ -64,9 +65,9 @@ def is_stale(request: Request, machine: MachineView, capi: CapiMachineView | Non
 def _had_earlier_machine(status: ScheduledMachineStatus, node_uid: str) -> bool:
     """Whether status proves that the Node is left from an earlier Machine.
 
-    The age of the present Machine does not: a restore and `clusterctl move` give a running Machine a new
-    creation time. Nor does `lastNode` alone: it has the Node also if the ScheduledMachine was restored before
-    its Machine.
+    The proof is an earlier join or reclaim, together with this Node in `lastNode`. `lastNode` alone is not
+    enough: it also has the present Node if the ScheduledMachine was restored before its Machine. A young
+    Machine proves nothing, because a restore and `clusterctl move` give a running one a new creation time.
     """
     joined_before = status.last_join is not None or bool(status.reclaim and status.reclaim.history)
     return joined_before and status.last_node is not None and status.last_node.uid == node_uid
@@ -75,8 +76,8 @@ def _had_earlier_machine(status: ScheduledMachineStatus, node_uid: str) -> bool:
 def may_be_handled(request: Request, stored: Reclaim | None) -> bool:
     """Whether the request may be the one of the last reclaim, which we failed to remove from the Node.
 
-    That is so unless the request is dated after the start of the last hold. Such a request must not start a
-    second reclaim.
+    A handled request must not start a second reclaim. A request is surely new only if there was no hold yet,
+    or if it is dated after the start of the last hold.
     """
     held_at = stored.history[-1].held_at if stored is not None and stored.history else None
     if held_at is None:
@@ -109,8 +110,9 @@ def received_at(machine: MachineView, node: NodeView, now: datetime) -> datetime
     loan_starts = (machine.metadata.created_at, status.last_scheduled_time)
     if any(start is not None and since < start for start in loan_starts):
         return None
-    if machine.metadata.generation != status.observed_generation:
-        # The edit may have enabled reclaims.
+    has_unseen_edit = machine.metadata.generation != status.observed_generation
+    if has_unseen_edit:
+        # That edit may have enabled reclaims. The request has then waited only since the edit.
         since = max(since, machine.edited_at or now)
     return since if now - since >= _NOTICED_LATE else None
 
@@ -141,8 +143,9 @@ def begin(
 def hold(stored: Reclaim, now: datetime, rejoin_after: timedelta | None, repeats: int = 0) -> Reclaim:
     """Return `status.reclaim` after the machine has left: the state Held, and one more entry in the history.
 
-    `repeats` is how often `rejoin_after` is doubled. If the history shows a repeated reclaim, the count from
-    the history is used instead.
+    `rejoin_after` is the length of the hold, and `repeats` is how often that length is doubled. If this
+    reclaim began soon after the last hold ended, `repeats` is ignored: the hold gets one more doubling than
+    the last one.
     """
     if stored.history:
         last = stored.history[-1]
@@ -169,7 +172,10 @@ def _capped_repeats(repeats: int | None) -> int:
 
 
 def _hold_end(record: ReclaimRecord, rejoin_after: timedelta | None) -> datetime | None:
-    """Return when `rejoinAfter` ends a hold. Each repeat doubles it, up to the longest duration."""
+    """Return when `rejoinAfter` ends a hold; None for never.
+
+    Each repeated reclaim doubles the length of the hold, up to the longest duration that the API allows.
+    """
     if rejoin_after is None or record.held_at is None:
         return None
     if repeats := _capped_repeats(record.repeats):
@@ -217,7 +223,7 @@ def is_rapid(reclaim: Reclaim, window: timedelta) -> bool:
         for entry in reclaim.history
         if entry.observed_at is not None and reclaim.observed_at - entry.observed_at <= window
     ]
-    return len(recent) >= RAPID - 1
+    return len(recent) + 1 >= RAPID  # the history does not have this reclaim yet
 
 
 def in_progress(reclaim: Reclaim | None) -> bool:

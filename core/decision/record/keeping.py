@@ -84,7 +84,10 @@ def _has_provider_stalled(context: ReconcileContext) -> bool:
 
 
 def _use_while_owner_decides(status: ScheduledMachineStatus) -> UseAndReason:
-    """Count the time for the owner, unless a fault hides whether the owner still needs the host."""
+    """Return the category for time in which the owner has the host.
+
+    That is `OWNER`, unless a fault keeps the controller from learning whether the owner still needs the host.
+    """
     for condition_type in (reasons.READY, reasons.AGENT_READY):
         reason = reason_of(status, condition_type)
         if reason in _HIDES_OWNER:
@@ -129,10 +132,10 @@ def _offer_changes_at(context: ReconcileContext, status: ScheduledMachineStatus)
     if override.until is None:
         return None
     if context.schedule.active:
-        return status.next_cleanup and max(status.next_cleanup, override.until)
-    return (
-        override.until if status.next_activation is None or override.until < status.next_activation else None
-    )
+        window_end = status.next_cleanup
+        return None if window_end is None else max(window_end, override.until)
+    ends_before_next_window = status.next_activation is None or override.until < status.next_activation
+    return override.until if ends_before_next_window else None
 
 
 def _seen_now(context: ReconcileContext, state: UseAndReason) -> SeenNow:

@@ -70,9 +70,8 @@ def urgent_since(context: ReconcileContext) -> datetime | None:
 def _earliest_within_loan(context: ReconcileContext, *times: datetime | None) -> datetime | None:
     """Return the earliest of `times` that lies within the loan that status records; None if none does.
 
-    The result is on the clock of `context.removal_time`.
-
-    `times` are the causes of a removal. One from before this loan must not make the host overdue.
+    `times` say when the causes of a removal arose. A cause from before this loan must not make the host
+    overdue. Like `context.removal_time`, the result leaves out jumps of the wall clock during the removal.
     """
     status = context.status
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
@@ -94,15 +93,16 @@ def _schedule_and_override_ended_at(context: ReconcileContext) -> datetime | Non
     override = context.facts.override
     if context.schedule.active or status.spot_schedule is None:
         return None
-    ends = [_provider_closed_at(context)] if status.spot_schedule.active is not False else []
+    was_already_inactive = status.spot_schedule.active is False
+    ends = [] if was_already_inactive else [_provider_closed_at(context)]
     if isinstance(override, Override) and override.active:
-        # An end that status does not have may have been written after that instant.
         status_has_end = override.until is not None and override.until == status.next_transition
         ends.append(override.until)
         if decided_by_override(status) and not status_has_end:
+            # A user may have set `until` to a time in the past. The override then ended only at that edit.
             ends.append(context.machine.edited_at)
     elif decided_by_override(status):
-        # The removal of an annotation leaves no time.
+        # The override that decided is gone or no longer `on`. A removed annotation leaves no timestamp.
         return None
     if None in ends:
         return None
@@ -122,7 +122,8 @@ def _provider_closed_at(context: ReconcileContext) -> datetime | None:
     if verdict.active is not False or stored is None or reference is None:
         return None
     closed_at = verdict.last_transition or announced_end
-    if closed_at is None or stored.held_from != reference.label:
+    is_same_provider = stored.held_from == reference.label
+    if closed_at is None or not is_same_provider:
         return None
     opened_at = (stored.last_transition_time or closed_at).replace(microsecond=0)
     if closed_at < opened_at:
@@ -130,10 +131,12 @@ def _provider_closed_at(context: ReconcileContext) -> datetime | None:
     is_our_provider = is_punctual(reference)
     provider_was_edited = stored.generation != verdict.generation
     if provider_was_edited:
-        # Our providers publish the time of their write. Others may compute an earlier one from the new spec.
+        # As `last_transition`, our providers publish the time of their status write. Other providers may
+        # compute a time from the new spec that lies before the edit.
         is_not_early = announced_end is not None and closed_at >= announced_end
         return verdict.last_transition if is_our_provider or is_not_early else None
-    # That write is late after their own outage. But the edit of a member may have moved a composite's end.
+    # After its own outage, our provider publishes the change late, so an earlier announced end counts. A
+    # composite is the exception: an edit of one of its members may have moved the end.
     ends_as_announced = is_our_provider and reference.kind != COMPOSITE.name
     if ends_as_announced and announced_end is not None and announced_end >= opened_at:
         return min(closed_at, announced_end)

@@ -24,9 +24,9 @@ def days_of_events(events: Collection[CalendarEvent], zone: ZoneInfo) -> Days:
 def last_event_remark(calendar: EventCalendar, *, is_schedule: bool) -> str:
     """Return a remark that names the day on which the last event ends.
 
-    It is empty if there is no event, or the last one ends after the calendar's days. It is a warning if the
-    output is a whole schedule (`is_schedule`) that lasts so much longer than that event that the warning of
-    its end would come too late.
+    It is empty if there is no event, or the last one ends after the calendar's days. `is_schedule` says that
+    the output is a whole schedule. Users are alerted only `NOTICE` before a schedule ends. So the remark is a
+    warning if the events run out earlier than that.
     """
     if not calendar.events:
         return ""
@@ -86,6 +86,11 @@ def _cut_event_warnings(calendar: EventCalendar) -> Iterator[str]:
 def _cut_warning(
     calendar: EventCalendar, events: Collection[CalendarEvent], side: str, reach: str, day_outside: date
 ) -> str:
+    """Return the warning that `events` cross one end of the calendar's days, and are cut there.
+
+    `side` names the lost time, such as `after 2026-12-31`, and `reach` how far the events go, such as
+    `until 2027-01-03`. `day_outside` is the day just beyond that end.
+    """
     names = ", ".join(dict.fromkeys(event.label for event in events))
     has_that_year = calendar.first.year <= day_outside.year <= calendar.last.year
     addition = "those days" if has_that_year else day_outside.year

@@ -53,7 +53,8 @@ def around_sessions(calendar: SessionCalendar, margins: Margins, *, active: bool
         return calendar
     zone = calendar.zone
     sessions = dict(calendar.sessions)
-    # Margins of the days beside the range may reach into it. Take an unknown day from the nearest week.
+    # The margins of the day before and the day after the range may reach into it. If the calendar lacks such
+    # a day, assume the sessions of the same weekday, one week further inside the range.
     for day, shift in ((calendar.first - _DAY, -_WEEK), (calendar.last + _DAY, _WEEK)):
         usual = tuple((start + shift, end + shift) for start, end in sessions.get(day - shift, ()))
         sessions.setdefault(day, usual)

@@ -56,6 +56,7 @@ def addition(wanted: Output, nodes: Sequence[NodeView], existing: Existing) -> O
     if machines:
         notes += [_follows_stored_warning(stored[key]) for key in differing_providers]
     else:
+        # No printed machine would use a new provider, so print only those that the cluster has.
         providers = [each for each in providers if key_of(each) in stored]
     if unused := {*map(key_of, wanted.providers)}.difference(map(key_of, providers), differing_providers):
         names = ", ".join(map(" ".join, sorted(unused)))
@@ -204,8 +205,9 @@ def _why_node_is_taken(
         # With a kubeconfig, the name may mean a Node of another cluster.
         is_same_cluster = _kubeconfig_secret(other) == _kubeconfig_secret(machine)
         is_same_node = is_same_cluster or node.annotations.get(CLAIMED_BY) == name_of(other)
-        # A machine without the consent must not keep the namespace that has it from its Node.
-        if is_same_node and (meta["namespace"] == namespace or consent != namespace):
+        # If the Node consents to our namespace, a machine of another namespace cannot lend it.
+        can_ignore_other = consent == namespace and meta["namespace"] != namespace
+        if is_same_node and not can_ignore_other:
             return f"Node {node.name} has {label_of(other)} already; to change it: {edit_command(other)}"
     if not all_known and consent not in (None, namespace):
         return (

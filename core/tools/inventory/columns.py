@@ -42,7 +42,7 @@ _IN_BRACKETS: Final = re.compile(r"""\[([^][]*)\]|\{([^{}]*)\}|@?\((?=.*[,;'"\n]
 
 def _read_name(text: str) -> str:
     """Return the object name for a spreadsheet cell, such as `desk-9` for `Desk 9`, or raise ValueError."""
-    # `as_name` would drop the mark, with which the author may have struck out the row.
+    # A leading sign such as `-` or `*` may mean that the row is struck out. `as_name` would silently drop it.
     if re.match(r"""[^\w(\["']""", text):
         raise ValueError("it begins with a mark; remove the mark, or write # instead to leave the row out")
     return as_name(text)

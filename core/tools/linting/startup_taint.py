@@ -45,7 +45,8 @@ def startup_taint_pitfalls(spec: ScheduledMachineSpec) -> Iterator[Pitfall]:
 def closed_taint_advice(spec: ScheduledMachineSpec) -> str:
     """Return a note if a plain Node has `requireAgent`: its kubelet should register as closed; else "".
 
-    It needs no start-up taint, because the controller sets that taint before it opens the Node.
+    Unlike a Node of Cluster API, its kubelet need not register with the start-up taint, which keeps pods off
+    until the agent runs. The controller sets that taint itself before it opens the Node.
     """
     if spec.node is None or spec.reclaim is None or not spec.reclaim.require_agent:
         return ""

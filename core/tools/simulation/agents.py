@@ -104,9 +104,10 @@ def _heartbeat(config: AgentConfigView, node: NodeView, *, away: bool) -> Heartb
 
     `away` says that the owner has been away for `spec.reclaim.awayFor`.
     """
-    asked = WANTED_UNTIL in node.annotations
+    asked = WANTED_UNTIL in node.annotations  # the controller asks whether the owner is away
     if is_closed(node) and not asked:
         return None
+    # A simulated agent is healthy: it confirms its configuration, and each feature that the Node asks for.
     beat = confirmation(config.text) | Heartbeat(owner_first=bool(config.owner_first))
     if asked:
         beat = beat | answer(away=away)

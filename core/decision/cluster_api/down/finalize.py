@@ -52,6 +52,7 @@ def finish(context: CapiContext) -> Plan:
         state = Existence.GONE
         reason, message = why_not_lent(context)
     if context.target.decider is Decider.KILL_SWITCH and Role.MACHINE in context.foreign:
+        # A Machine of this name exists, but is not ours, so the kill switch cannot free the host.
         meta = context.machine.metadata
         state = Existence.FAILING
         reason = reasons.NAME_CONFLICT
@@ -121,9 +122,9 @@ def _undo_removal(context: CapiContext) -> Group:
 def is_orphaning_machine(context: CapiContext) -> bool:
     """Whether the object was deleted with `--cascade=orphan`, as people do to uninstall 5-Spot.
 
-    Kubernetes removes the finalizer `orphan` once the dependents have no owner. Then only a Machine without
-    an owner shows it. The kill switch and a reclaim have precedence, and a Machine that is being deleted
-    cannot stay.
+    The sign of such a deletion is the finalizer `orphan`. Kubernetes removes it after the owner
+    references of the dependents, so a Machine without our owner reference is a sign, too. The result is False
+    during a kill switch or a reclaim, and if the Machine is already being deleted.
     """
     if not awaits_finalizer(context) or context.target.manner is Manner.NOW:
         return False
@@ -141,7 +142,7 @@ def _forbidden_node_suffix(context: CapiContext, settled: Settlement) -> str:
     """
     unknown: object = settled.unknown
     if unknown is None and context.status.last_node is not None:
-        unknown = context.obs.cluster
+        unknown = context.obs.cluster  # the settlement does not report a failed read of the Node's Cluster
     if not isinstance(unknown, Unknown) or unknown.reason != reasons.PERMISSION_DENIED:
         return ""
     return f"; {messages.last_node_unreadable(unknown.why)}"
@@ -156,7 +157,7 @@ def _parts_to_read_live(context: CapiContext) -> tuple[Part, ...]:
     status = context.status
     recorded = status.machine_ref or status.bootstrap_ref or status.infrastructure_ref or status.shutdown
     if not recorded and not reclaims.in_progress(status.reclaim) and not awaits_finalizer(context):
-        # The cache lacks a Machine that a user has taken over.
+        # The kill switch must report a Machine that a user has taken over. Only a live read finds that one.
         kill_switch_is_new = context.machine.intent.kill_switch and status.phase != Phase.TERMINATED.value
         return (Part.MACHINE,) if kill_switch_is_new and not gone(context.capi) else ()
     return tuple(part for part, seen in context.parts if not gone(seen))

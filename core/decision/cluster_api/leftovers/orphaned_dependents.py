@@ -42,6 +42,8 @@ def remains(
     Only objects for which `is_leftover` returns true are considered. With `hands_off`, as during a pause,
     nothing is deleted.
     """
+    # The order of deletion is Machine, infrastructure, bootstrap. Before an object is deleted, live reads
+    # must confirm that the missing objects before it are really gone.
     deleted_earlier: dict[Part, object] = {Part.MACHINE: context.capi}
     for role, part, known in (
         (Role.INFRASTRUCTURE, Part.INFRASTRUCTURE, context.infrastructure),
