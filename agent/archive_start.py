@@ -77,7 +77,7 @@ def start() -> None:
     """Start the agent from its zip archive, and run the command in this process's arguments.
 
     The archive stays open, so that an upgrade may replace the file. The process gets the name `5spot-agent`,
-    by which an agent recognizes its own commands. `run` takes a path that saves memory.
+    by which an agent recognizes its own commands. The command `run` loads fewer modules, to save memory.
     """
     _pin_archive(sys.path[0])
     with contextlib.suppress(OSError), open("/proc/self/comm", "w") as name:  # noqa: PTH123
@@ -99,7 +99,7 @@ def _run() -> None:
     _Importer.forks = True
     import click  # noqa: PLC0415 - from the pinned file
 
-    # Now they take 0.4 MB. A thread that imports them later would also keep the compiler's memory.
+    # Import these three now, for 0.4 MB. A later import in a thread would also keep the compiler's memory.
     from fivespot.adapters.node import logind, sleep, wake_timer  # noqa: F401, PLC0415
     from fivespot.agent import exits  # noqa: PLC0415
     from fivespot.agent.commands import run  # noqa: PLC0415

@@ -67,7 +67,9 @@ def patch(world: ApiWorld, target: ApiTarget, apply_patch: Callable[[Object], Ob
     try:
         item = _decoded_for_path(target, patched)
     except Refused as refused:
-        if target.kind.custom or "namespace" in refused.status["message"]:
+        # For a built-in kind, report an undecodable result as a bad patch. A wrong namespace keeps its error.
+        is_about_namespace = "namespace" in refused.status["message"]
+        if target.kind.custom or is_about_namespace:
             raise
         raise patch_makes_no_object(refused.status["message"]) from refused
     if item["metadata"].get("name") != target.name:

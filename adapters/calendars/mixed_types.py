@@ -17,7 +17,7 @@ def unify_types(calendar: Any, zone: tzinfo) -> None:
     """
     file_zone = zones.zone(iana_name(calendar["X-WR-TIMEZONE"])) if "X-WR-TIMEZONE" in calendar else None
     if file_zone is not None:
-        # The packages know only IANA's names here.
+        # The iCalendar libraries accept only an IANA name in this property.
         calendar["X-WR-TIMEZONE"] = str(file_zone)
     events = calendar.walk("VEVENT")
     for event in events:
@@ -62,9 +62,10 @@ def _unify_series(event: Any, start: date, home: tzinfo) -> None:
         return day_meant(at, home)
 
     for name in ("EXDATE", "RDATE", "RECURRENCE-ID"):
-        # For a date, the packages exclude all occurrences of that day, but also one at its midnight in UTC.
+        # An EXDATE that is a date excludes all occurrences of its day, but the iCalendar libraries also
+        # exclude one at that date's midnight in UTC. So keep a date only if one time cannot replace it.
         keeps_dates = name == "EXDATE" and has_other_times(event)
-        type_to_convert = datetime if keeps_dates else date
+        type_to_convert = datetime if keeps_dates else date  # `date` includes its subclass `datetime`
         for line in lines_of(event, name):
             for value in getattr(line, "dts", [line]):
                 if isinstance(value.dt, type_to_convert):

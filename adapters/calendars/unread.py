@@ -57,7 +57,8 @@ def unread_parts(calendars: Sequence[Any]) -> Iterator[str]:
                 yield f"{name_of(event)}: the line {one_line(name)} is left out; did you mean {intended}?"
         start = event["DTSTART"].dt
         has_exceptions = "EXDATE" in event or str(event.get("UID")) in uids_with_moved_occurrence
-        # The packages find an occurrence by its local time and by its time in UTC, and confuse the two.
+        # The iCalendar libraries compare an exception with both the local and the UTC time of each
+        # occurrence, so one exception may match two occurrences.
         if has_exceptions and has_other_times(event) and isinstance(start, datetime):
             yield (
                 f"{name_of(event)}: outside UTC, an excluded or moved occurrence may also remove another "

@@ -162,11 +162,12 @@ class ProcConnector:
     def _await_event(self, is_awaited: Callable[[Event], bool]) -> Event | None:
         """Skip events until one satisfies `is_awaited`, and return it; None if none comes in time.
 
-        Only the tests at the start use this, so the skipped events do not matter.
+        Only `__init__` uses this, to test the socket. A scan of all processes follows, so skipped and lost
+        events do not matter.
         """
         deadline = time.monotonic() + _SELF_TEST
         while True:
-            with contextlib.suppress(EventsLost):  # every process is read after this test
+            with contextlib.suppress(EventsLost):
                 event = self._next_event(deadline)
                 if event is None or is_awaited(event):
                     return event

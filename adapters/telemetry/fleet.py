@@ -132,9 +132,9 @@ class FleetGauges:
     def _count_late(self) -> int:
         """Return the number of hosts that should be back with their owners, and are still lent.
 
-        The controller's memory of its last decision counts. For a machine without one, status does.
+        Prefer the deadline that the controller remembers from a machine's last decision, because the write of
+        the status may have failed. For a machine without such a memory, use its status.
         """
-        # The leader also knows of a machine whose status cannot be written.
         now = self._clock.now()
         late_by_memory = sum(
             memory.late_at is not None and memory.late_at <= now and key in self._machines
@@ -147,8 +147,8 @@ class FleetGauges:
 def _fails_to_join(machine: _Judged) -> bool:
     """Whether a machine counts in the gauge `machines_not_joining`.
 
-    It does if it has a fault or a retry while it joins, or if it is a fault that its closed Node is not
-    Ready.
+    A joining machine counts if it has a fault, or if its join is being retried. A machine whose closed Node
+    is not Ready counts if that trouble has the severity of a fault.
     """
     troubles = machine.troubles
     if any(_sleeps_closed(machine.view, trouble) and _is_fault(trouble) for trouble in troubles):
@@ -200,12 +200,12 @@ def _is_out_of_reach(status: ScheduledMachineStatus) -> bool:
 
 
 def _has_held_verdict(machine: MachineView) -> bool:
-    """Whether a machine needs its provider's answer, and the provider cannot be read.
+    """Whether a machine needs its provider's answer, but the provider is unreadable (gauge `held_verdicts`).
 
     A machine that is switched off and not lent does not need the answer.
     """
     status = machine.status
     is_unresolved = status.spot_schedule is not None and not status.spot_schedule.resolved
-    # Only status shows the kill switch of another machine with the same host.
+    # The kill switch of another machine with the same host also applies. This machine's spec lacks it.
     is_killed = status.decided_by == Decider.KILL_SWITCH.value and not is_lent(status)
     return is_unresolved and not is_switched_off(machine) and not is_killed

@@ -96,13 +96,19 @@ def _read_sheet_and_labels(
 def _read_plain_sheet(
     options: InitOptions, file: BinaryIO, mapped: Mapping[str, str]
 ) -> tuple[Sheet, list[str]]:
-    may_lack_cluster = options.stock is not None and not mapped.keys() & NODE_HEADINGS
+    """Read a sheet whose hosts are Nodes already; return it, and its columns that become labels.
+
+    `mapped` has the headings that `--column` gives to columns. Fail with a usage error if the sheet looks
+    like one for Cluster API, and the user may have forgotten `--cluster`.
+    """
+    has_like = options.stock is None
+    names_node_column = bool(mapped.keys() & NODE_HEADINGS)
     mapped = {"name" if column in NODE_HEADINGS else column: heading for column, heading in mapped.items()}
     sheet, labels = _parse_sheet(options, file, mapped, PLAIN_NODE_SHEET, optional_labels=[_ROOM])
-    if may_lack_cluster:
+    if not has_like and not names_node_column:
         _refuse_sheet_for_cluster_api(sheet)
     filled = filled_columns(sheet.rows)
-    # The Nodes have the labels that are no columns.
+    # Drop each `--label` that names no column: `_with_node_labels` copies that label from the Nodes.
     labels = [name for name in (*labels, _ROOM) if name in filled or name in mapped]
     return sheet, _checked_labels(options.pattern, sheet, labels, mapped)
 
@@ -177,7 +183,7 @@ def _manifests_and_notes(
     option_by_column = dict.fromkeys(sheet.kind.columns if given["like"] else (), "--like")
     if given["namespace"]:
         option_by_column["namespace"] = "--namespace"
-    if options.programs:  # the cells add to them
+    if options.programs:  # the column then adds programs to those of the option, and replaces none
         option_by_column.pop("programs", None)
     notes += unprotected_notes(rows, pattern.machine) + replacement_notes(
         rows, pattern.machine, option_by_column

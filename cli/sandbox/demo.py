@@ -43,6 +43,6 @@ async def play(
             else:
                 report(await actions.toggle_provider(event.target))
         except FivespotError as error:
-            # The user has changed the machine meanwhile.
+            # An event fails if the user has changed its machine meanwhile. Go on with the next one.
             report(str(error))
     await asyncio.Event().wait()

@@ -79,7 +79,7 @@ def _state_facts(explained: Explanation, instant: Callable[[datetime], str]) -> 
     else:
         yield "phase", f"{explained.phase.value}, according to its status"
     yield "node", explained.node
-    if explained.node_report != explained.waiting:
+    if explained.node_report != explained.waiting:  # else the line `controller` would repeat it
         yield "", explained.node_report
     yield "provider", _provider_text(explained)
     tree = explained.tree
@@ -92,7 +92,7 @@ def _state_facts(explained: Explanation, instant: Callable[[datetime], str]) -> 
     yield "next", _next_change(explained, instant(rule_end) if rule_end else None)
     if explained.kept_until and explained.kept_until != rule_end:
         yield "owner", f"keeps the Node closed until {instant(explained.kept_until)}"
-    if explained.waiting != explained.target.why:
+    if explained.waiting != explained.target.why:  # the first line of the output has `why` already
         yield "controller", explained.waiting or "has nothing to do"
 
 
@@ -142,7 +142,7 @@ def _next_change(explained: Explanation, rule_end: str | None) -> str:
     """Return the line `next` of `5spot explain`: what will change the machine's target, and when.
 
     `rule_end` is the formatted time until which the deciding rule applies; None if no end is known.
-    `Decider.HELD` means that the provider's last answer counts, because it is unreadable or unsteady now.
+    `Decider.HELD` means that the provider is unreadable or unsteady now, so its last answer counts.
     """
     provider = explained.provider or "the provider"
     decider = explained.target.decider
@@ -176,13 +176,13 @@ def _next_change(explained: Explanation, rule_end: str | None) -> str:
 
 
 def _next_by_provider(explained: Explanation, provider: str, when: str | None) -> str:
+    """Return the line `next` if the provider decides. `when` is the formatted time of its next change."""
     if not when:
         return f"unknown: {provider} announces no change"
     if explained.target.up:
         return f"down {when}"
-    if explained.until == explained.decides_until:
-        return f"up {when}"
-    return f"{provider} turns active {when}"
+    owner_keeps_host_longer = explained.until != explained.decides_until
+    return f"{provider} turns active {when}" if owner_keeps_host_longer else f"up {when}"
 
 
 def _ways_to_release(explained: Explanation, hold_end: str | None) -> str:

@@ -98,10 +98,11 @@ def add_result(history: QueryHistory | None, result: QueryResult, at: float) -> 
     if history is None:
         return QueryHistory(result=result, since=at, until=at, failures=int(result.active is None))
     failures = history.failures + 1 if result.active is None else 0
-    if failures == 1:
+    is_first_failure = failures == 1
+    if is_first_failure:
         return attrs.evolve(history, failures=failures)
     since = history.since if history.result.active is result.active else at
-    # An equal result keeps its first detail.
+    # `==` ignores `detail`, the server's own words. Keep the old result if only they have changed.
     kept = history.result if history.result == result else result
     return QueryHistory(result=kept, since=since, until=at, failures=failures)
 

@@ -130,7 +130,7 @@ class _StageSlots:
         A slot that has already expired is not renewed. `now` is monotonic.
         """
         busy = self.busy.get(claim.key)
-        if busy is not None and busy.until == until:
+        if busy is not None and busy.until == until:  # the same slot; only the machine's claim may differ
             self.busy[claim.key] = attrs.evolve(busy, claim=claim)
             return False
         if self.expired.get(claim.key) == until:
@@ -184,9 +184,9 @@ class SlotTable:
     def seen(self, machine: MachineView, now: float, at: datetime) -> None:
         """Count a machine against the limit of joins or drains if its status shows that it is in one.
 
-        So the limits also count machines that began before a restart, or without asking. The machine loses a
-        slot of the other stage, and an expired slot is not renewed. `now` is monotonic; `at` is the same time
-        on the wall clock.
+        This also counts machines that began before the controller restarted, or without asking for a slot. A
+        draining machine loses its slot to join, and the reverse. An expired slot is not renewed. `now` is
+        monotonic; `at` is the same time on the wall clock.
         """
         if not self._tables:
             return
@@ -226,7 +226,7 @@ class SlotTable:
         The caller requeues these machines. `now` is monotonic.
         """
         self.changed = False
-        # This end counts until the machine's status shows another one.
+        # A new slot lasts as long as a usual join, until `seen` finds the real deadline in the status.
         ends = now + self._policy.usual_join.total_seconds()
         return [key for table in self._tables.values() for key in table.grant_free_slots(now, ends)]
 

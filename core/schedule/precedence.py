@@ -92,7 +92,11 @@ def _usual_segments(spec: ScheduleSpec) -> SevenDays:
 
 
 def segment_of(window: OverrideWindow) -> tuple[int, int]:
-    """Return start and end in seconds after midnight. An end that is not later is on the next day."""
+    """Return a window's start and end in seconds after midnight of its date.
+
+    The start is negative if `start_day` is -1, the evening before. If the end is not after the start, the
+    window ends on the next day.
+    """
     start = grammar.seconds(window.start) + DAY * window.start_day
     end = grammar.seconds(window.end)
     return start, end if end > start else end + DAY
@@ -106,7 +110,8 @@ def _hour_segments(entries: Iterable[str]) -> Segments:
 def _early_closes(spec: ScheduleSpec) -> dict[int, int]:
     """Return the seconds after midnight at which each date closes. A date's first entry counts."""
     if isinstance(spec, TimeBasedSpec) or spec.windows is not None:
-        return {}  # They act on sessions only.
+        return {}  # Early closes apply only to a schedule with sessions.
+    # `close_hour` is the last open hour: 12 closes at 13:00.
     return {day_of(close.date): (close.close_hour + 1) * _HOUR for close in reversed(spec.early_closes)}
 
 
@@ -115,6 +120,7 @@ def _clipped_week(days: SevenDays, override: DateOverride | None, early_close: i
 
     The limits are the override's `open` and `close`, and `early_close`, in seconds after midnight.
     """
+    # A window may begin on the day before and end on the day after, so -DAY and 2 * DAY clip nothing.
     opens = -DAY if override is None or override.open is None else grammar.seconds(override.open)
     closes = 2 * DAY if override is None or override.close is None else grammar.seconds(override.close)
     if early_close is not None:

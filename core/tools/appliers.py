@@ -70,6 +70,7 @@ def undone_by(machine: Mapping[str, Any], change: FieldChange) -> dict[str, obje
     if _is_skipped_by_flux(machine):
         values.pop(_FLUX, None)
     if _HELM_RELEASE not in _appliers(machine):
+        # Without a server-side apply, the value may be a mere default. `_may_be_drift` covers that case.
         values.pop(_HELM_RELEASE, None)
     return {
         _TOOLS.get(manager, f"the field manager {manager}"): value
@@ -116,13 +117,15 @@ def _possible_undo_warning(machine: Mapping[str, Any], change: FieldChange) -> s
 def evidence_annotation(machine: Mapping[str, Any], change: FieldChange) -> dict[str, str | None]:
     """Return the annotation that records the applied values which the change replaces.
 
-    The result is empty if the annotation is up to date. The change takes the field from its field managers,
-    so without this record the next command could not warn.
+    Our patch removes the field from the `managedFields` of tools such as Flux. Without this record, the next
+    command could not warn that their manifests set the field. The result is empty if the annotation is up to
+    date; its value is None if the annotation is to be removed.
     """
     old_evidence = _evidence_by_field(machine)
     if value_at(machine, *change.path) != change.value:
         values = _last_written_values(machine, change)
     else:
+        # A patch with the same value takes the field from no manager, so keep only the earlier records.
         values = _replaced_values(machine, change)
     updated = {**old_evidence, change.field: values}
     new_evidence = {field: by_manager for field, by_manager in updated.items() if by_manager}
@@ -142,8 +145,8 @@ def applied_by_flux(machine: Mapping[str, Any]) -> bool:
 def needs_ownership(machine: Mapping[str, Any], change: FieldChange) -> bool:
     """Whether we have to take ownership of a field that has the wanted value already.
 
-    That is so if only managers whose fields Flux removes own it. A patch with the same value would not make
-    it ours.
+    Flux removes the fields that only kubectl's field managers own. A patch with the same value would not
+    change the owners, so the value would still be lost.
     """
     owners = [
         text_of(entry, "manager") for entry in edits(part(machine, "metadata")) if _owns_field(entry, change)

@@ -51,8 +51,8 @@ def override_patch(
 ) -> tuple[dict[str, Any], bool]:
     """Return the merge patch that sets or removes the override, and whether it changes the machine.
 
-    If `schedule` is given, the patch also sets `spec.schedule`, which undoes an override of the first
-    release. Both are in one patch, because the machine could join or leave between two patches.
+    The first version of 5-Spot overrode a machine by replacing its `spec.schedule`. To undo that, pass the
+    original as `schedule`. One patch changes both, because the machine could join or leave between two.
     """
     value = str(override) if override else None
     patch: dict[str, Any] = {"metadata": {"annotations": {OVERRIDE: value}}}
@@ -153,11 +153,13 @@ def closed_node_notes(
     for machine in filter(plain_node, machines):
         name = plain_node(machine)
         secret = secret_of(machine)
-        if seen is None or secret:
+        if seen is None or secret:  # with a kubeconfig Secret, the Node is in another cluster than `seen`
             if _will_close_node(machine):
                 closed_by_secret.setdefault(secret, set()).add(name)
-        # Skip a Node that another machine lends.
-        elif name in seen and seen[name].annotations.get(CLAIMED_BY) in {None, *deleted_keys}:
+        elif name in seen:
+            is_lent_by_other_machine = seen[name].annotations.get(CLAIMED_BY) not in {None, *deleted_keys}
+            if is_lent_by_other_machine:
+                continue
             if is_closed(seen[name]):
                 closed_by_secret.setdefault("", set()).add(name)
             else:
@@ -185,8 +187,8 @@ def _will_close_node(machine: Mapping[str, Any]) -> bool:
 def propagation(machine: Mapping[str, Any]) -> Literal["Background", "Orphan"]:
     """Return the propagation policy with which `uninstall` deletes this ScheduledMachine.
 
-    It is Orphan, so that the Machine stays, except for a plain Node and for a machine that is being deleted
-    with its dependents already. A new policy replaces the earlier one, and a leaving machine must not stay.
+    Usually it is Orphan, so that the Machine of Cluster API stays. A plain Node has no Machine. For a machine
+    that is already being deleted with its dependents, Orphan would replace that policy and keep the Machine.
     """
     meta = machine["metadata"]
     leaving = meta.get("deletionTimestamp") and ORPHAN not in meta.get("finalizers", ())
@@ -213,7 +215,10 @@ def left_on_nodes(machines: Sequence[Mapping[str, Any]]) -> list[str]:
     They remove the taints, cordons and labels that otherwise only the controller would remove.
     """
     by_cluster: dict[str, dict[str, list[str]]] = {}
-    for machine in filter(kinds_that_stay, machines):
+    for machine in machines:
+        stays_in_cluster = bool(kinds_that_stay(machine))
+        if not stays_in_cluster:
+            continue
         status = part(machine, "status")
         cluster = f"{machine['metadata']['namespace']}/{text_of(part(machine, 'spec'), 'clusterName')}"
         if node := text_of(part(status, "nodeRef"), "name"):
@@ -251,9 +256,9 @@ def finalizer_patch(machine: Mapping[str, Any]) -> dict[str, Any] | None:
     meta = machine["metadata"]
     if FINALIZER not in (meta.get("finalizers") or ()) or plain_node(machine):
         return None
-    # Kubernetes' own finalizer stays until no dependent names the object as its owner.
-    kept = [entry for entry in meta["finalizers"] if entry != FINALIZER]
-    return {"metadata": {"resourceVersion": meta["resourceVersion"], "finalizers": kept}}
+    # Keep all other finalizers. Kubernetes needs `orphan` until it has removed the owner references.
+    others = [entry for entry in meta["finalizers"] if entry != FINALIZER]
+    return {"metadata": {"resourceVersion": meta["resourceVersion"], "finalizers": others}}
 
 
 def node_warning(machine: Mapping[str, Any]) -> str:
@@ -325,7 +330,10 @@ def owner_rule(machine: MachineView, now: datetime) -> str:
     """
     need = stored_need(machine, now)
     hold = reclaimed(machine)
-    if hold is None or not ends_of_hold(machine, hold.reason).keeping:
+    if hold is None:
+        return need.after_release
+    hold_is_from_keep = ends_of_hold(machine, hold.reason).keeping
+    if not hold_is_from_keep:
         return need.after_release
     return f"the Node opens only {hold.ends}" + (f"; {need.presence.message}" if need.presence else "")
 

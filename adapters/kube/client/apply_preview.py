@@ -67,11 +67,9 @@ async def preview_apply(
 ) -> Preview:
     """Send a dry run for each machine and provider that may change. Each document must have a namespace.
 
-    `old` has the objects of the namespaces in `scopes`, where None means all namespaces. A document of
-    another namespace gets no dry run.
-
-    `old` is the fleet that the cluster stores now. The result shows the user what `kubectl apply` with these
-    `flags` would store or refuse.
+    The result shows what `kubectl apply` with these `flags` would store or refuse. `old` has the objects that
+    the cluster stores now in the namespaces `scopes`, where None means all namespaces. A document of another
+    namespace gets no dry run.
     """
     stored = stored_objects(old)
     ours = filter(_is_machine_or_provider, documents)
@@ -135,12 +133,18 @@ class _Previewer:
             return self._add_failure(document, permission, error)
         result = after_takeover(response, last, manifest) if self._flags.server_side else response
         self.preview.answers[label] = as_manifest(result)
-        return _TAKEOVER if result.get("spec") != response.get("spec") else ""
+        # A server-side apply also removes the fields of an earlier client-side apply. The dry run does not.
+        takeover_changes_spec = result.get("spec") != response.get("spec")
+        return _TAKEOVER if takeover_changes_spec else ""
 
     def _add_failure(
         self, document: Document, permission: _Permission, error: ApiError | KindNotServed
     ) -> str:
-        """Record a failed dry run. Return why the result is uncertain; "" if the apply would fail, too."""
+        """Handle a failed dry run. Return why the result of the real apply is unknown.
+
+        If the real apply would fail too, add the document to `preview.refused` and return "". A missing
+        `permission` is remembered, so that further documents that need it get no dry run.
+        """
         if isinstance(error, Forbidden) and _RBAC_DENIAL.search(error.message):
             return self._denials.setdefault(permission, f"you may not send a dry run; {error.advice()}")
         refusal = _refusal(error)
@@ -152,7 +156,7 @@ class _Previewer:
 
 
 def _is_machine_or_provider(document: Document) -> bool:
-    """Return whether a document names a machine or a provider. `Fleet` reports those without a name."""
+    """Return whether a document is a machine or a provider, and has a kind, a name and a namespace."""
     body = document.body
     meta = body.get("metadata")
     group, _, _ = str(body.get("apiVersion")).partition("/")
@@ -187,7 +191,10 @@ def _refusal(error: ApiError | KindNotServed) -> str:
         return ""
     if isinstance(error, Conflict):
         return f"{error.message}; name its manager with --field-manager, or add --force-conflicts"
-    # A 403 without a reason is from a proxy. A webhook with side effects refuses every dry run.
-    if isinstance(error, Invalid | Forbidden) and error.reason and "support dry run" not in error.message:
-        return f"the API server refuses it: {error.message}"
-    return ""
+    if not isinstance(error, Invalid | Forbidden):
+        return ""
+    is_from_proxy = not error.reason  # the API server always gives a reason
+    # A webhook with side effects refuses every dry run, but may accept the real apply.
+    if is_from_proxy or "support dry run" in error.message:
+        return ""
+    return f"the API server refuses it: {error.message}"

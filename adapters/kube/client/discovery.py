@@ -60,7 +60,8 @@ class Resolver:
     ) -> Resource:
         """Return the resource of `kind`, in `version` if that is served, else in the group's preferred one.
 
-        An `urgent` call looks up a missing kind again at once: during an outage, proxies answer 404.
+        That a kind is missing is cached for a while. An `urgent` call ignores such an entry and asks again,
+        because the 404 may have come from a proxy during an outage.
 
         Raises:
             KindNotServed: no version of the group has the kind.

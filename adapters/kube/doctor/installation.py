@@ -114,7 +114,7 @@ class InstallationCheck:
         """
         try:
             await self.gateway.get(SECRETS, self.namespace, CONTROLLER_TOKEN)
-        except ApiError:  # The finding about the permissions says whose they are.
+        except ApiError:  # The check of permissions then tests our own user, and says so.
             return None
         return CONTROLLER_ACCOUNT
 

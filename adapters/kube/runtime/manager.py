@@ -196,7 +196,7 @@ def _election_steps(
     wants_to_lead = asyncio.Event()
 
     async def wait_to_lead() -> object:
-        """Wait until this process leads, and return when the previous leader last renewed the Lease.
+        """Wait until this process leads, and return the time of the previous leader's last renewal.
 
         Raise LeadershipLost if a second installation of 5-Spot leads, too.
         """
@@ -207,7 +207,8 @@ def _election_steps(
 
     async def run_election() -> None:
         """Acquire and renew the Lease, as soon as no other installation of 5-Spot leads."""
-        # Wait until a controller wants to lead. If its CRD is missing, that error is then the only message.
+        # Start only when a controller asks to lead. A controller without its CRD fails before it asks, so
+        # no log line of the election distracts from that error.
         await wants_to_lead.wait()
         await others.stand_by()
         await elector.run()

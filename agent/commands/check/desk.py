@@ -24,9 +24,8 @@ from fivespot.core.agent.owner.waking import next_alarm
 def read_desk(procfs: Procfs, node: NodeState | None, matches: Mapping[int, str], *, on_unlock: bool) -> Desk:
     """Collect the facts about this host's sessions, desktops and power, for the warnings of `check`.
 
-    Without logind, the result has no sessions: the tests of `check` report that.
-
-    `matches` has the entry of each process that matches, by its id.
+    `matches` maps the pid of each running program of the owner to its entry in the program list. If logind
+    is unreachable, the result has no sessions; another part of `check` reports that failure.
     """
     now = datetime.now(UTC)
     all_sessions = []

@@ -130,7 +130,10 @@ class Watcher:
             self._advance_scan()
 
     def _longest_wait(self) -> float:
-        """Return how long to wait for a new program: not at all, or briefly, while reads are left to do."""
+        """Return the seconds that `poll` may wait for a new program without delaying the scan of processes.
+
+        That is 0 if the scan can read a process now, a moment while it waits, and a second once it is done.
+        """
         if self._programs.can_read_next:
             return 0
         return _CHECK_INTERVAL if self._programs.is_done else JOB_WAIT
@@ -158,7 +161,7 @@ class Watcher:
             self._config = scan.config
             if scan.config != old_config:
                 self._programs.switch_list(scan.config)
-            # A new detector would lose the events that wait in the present one.
+            # Reopen only a polling detector. Reopening the kernel's would lose the events in its buffer.
             if self._detector.name is Choice.POLL and scan.config.poll_interval != old_config.poll_interval:
                 self._replace_detector()
             if scan.again:
@@ -171,7 +174,7 @@ class Watcher:
         self._programs.advance_scan()
         if self._is_scanning and self._programs.is_done:
             self._is_scanning = False
-            # A list that has changed during the scan must be known before the scan's result.
+            # If the program list has changed during the scan, tell the decision before the scan's result.
             self._send_list_if_changed()
             hidden = self._procfs.hidden_problem()
             self._store.send(ScanFinished(hidden=hidden, owner_first=self._host.memory.is_owner_first()))

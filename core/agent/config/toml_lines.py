@@ -56,10 +56,11 @@ class _LineFinder:
             self._in_value = True
             self._entry_index = 0
         elif kind == "mark" and content == "]":
-            self._in_table = True  # what follows a table's header is below it
+            self._in_table = True  # the end of a header `[name]`: no later key is a top-level key
         self._line += content.count("\n")
 
     def _read_word(self, word: str, *, is_quoted: bool) -> None:
+        """Take a string or a bare word, and record its line if it is a top-level key or a list's entry."""
         if self._key is None and not self._in_table:
             self._key = _unquoted_key(word) if is_quoted else word.partition(".")[0]
             self.line_numbers.setdefault((self._key, None), self._line)
@@ -67,6 +68,7 @@ class _LineFinder:
             self._record_if_entry()
 
     def _read_mark_in_value(self, mark: str) -> None:
+        """Take a punctuation mark after a key's `=`: track the depth of brackets, and count the entries."""
         if mark in "[{":
             self._record_if_entry()  # a list in the list is an entry
             self._open_brackets += 1

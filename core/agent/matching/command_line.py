@@ -45,7 +45,7 @@ def command_line(
     line = fold(b" ".join(argv))
     arguments = line[len(fold(argv[0])) :] if argv else b""
     by_path = {fold(path): fold(path) + arguments for path in paths}
-    # Not argv[0]: Chromium and Electron replace their arguments with one text.
+    # Take the path up to the first blank: Chromium and Electron put all their arguments into argv[0].
     by_path[line.partition(b" ")[0]] = line
     return CommandLine(b"" if mentions_only else line, by_path)
 
@@ -56,8 +56,9 @@ class TextSearch:
     def __init__(self, text: bytes, *, exact: bool) -> None:
         """Prepare the search for one text of the program list in many command lines.
 
-        The regular expression bounds the text. With `exact`, it has to be whole arguments, but may leave out
-        the folder of the first. Otherwise the bounds apply only to a match that starts in the program's path.
+        With `exact`, the text must match whole arguments, but may leave out the folder of the first one.
+        Without it, the text may occur anywhere in the line as it was started; only the search in the
+        program's paths (`_starts_in_path`) checks what comes `before` and `after` the text.
         """
         self._text = text
         if exact:
@@ -87,9 +88,10 @@ class TextSearch:
         return False
 
     def _starts_in_path(self, path: bytes, line: bytes) -> bool:
-        """Whether the text occurs in `line`, and starts within the program's `path` at its beginning."""
+        """Whether the text occurs in `line`, which begins with the program's `path`, and starts in `path`."""
         match = self._with_boundaries.search(line, 0, len(path) + len(self._text))
         if match is None or match.start() >= len(path):
             return False
-        # A folder such as /usr/local/ also contains k0s, which runs whenever the host is lent.
-        return match.end() >= len(path) or not is_runtime(basename(path))
+        names_only_folder = match.end() < len(path)
+        # A folder such as /usr/local/ must not match k0s or another runtime: they run during every loan.
+        return not (names_only_folder and is_runtime(basename(path)))

@@ -53,19 +53,28 @@ def was_lent(match: Match, node: NodeState, uptime: float) -> bool:
 
 
 def _was_plain_node_lent(match: Match, node: NodeState, match_age: float) -> bool:
-    """Whether the match happened after `lent_since`. Without a usable time, the owner gets the machine."""
+    """Whether the match, `match_age` seconds ago, happened during the present loan of a plain Node.
+
+    If the loan's start is unreadable or in the future, return True, so that the owner gets the host back.
+    """
     if node.lent_for is None or node.lent_for < 0:
         return True
-    # A bare uid: the Node was open before its claim.
+    # `match.uid` is the loan that the agent knew at the match. It is only the Node's uid if the Node was
+    # already open before the controller began the loan.
     was_loan_known = match.uid in {node.loan_id, node.uid}
     return was_loan_known or match_age <= max(_IN_DOUBT, node.lent_for + _ROUNDING)
 
 
 def _did_node_exist(match: Match, node: NodeState, match_age: float) -> bool:
-    """Whether the match happened after the creation of a Node of Cluster API, which begins its loan."""
+    """Whether the match happened after the creation of a Node of Cluster API, which begins its loan.
+
+    `match_age` and `node.age` are seconds until now. `match.uid` identifies the Node that the agent had read
+    before the match. A match younger than `_AT_ONCE` has caused the present read, and gets the benefit of the
+    doubt unless the agent knew another Node.
+    """
     if match.uid is None:  # the agent had not read the Node
         return match_age <= max(_AT_ONCE, node.age)
-    least_node_age = node.age - _ROUNDING
+    least_node_age = node.age - _ROUNDING  # the API server rounds its times to seconds
     if not match.uid:  # the agent had found no loan
         return match_age <= max(_AT_ONCE, least_node_age)
     return match.uid == node.uid or match_age <= least_node_age
@@ -74,16 +83,17 @@ def _did_node_exist(match: Match, node: NodeState, match_age: float) -> bool:
 def awaits_kubelet(
     match: Match, node: NodeState, host: HostIdentity, uptime: float, online_since: float
 ) -> bool:
-    """Whether a cause to request the host (`match`) has to wait, because the Node has the previous boot's id.
+    """Whether a cause to request the host (`match`) should wait until the kubelet reports the new boot id.
 
-    `online_since`: the uptime at the first read after the last failure. Until then, no kubelet could report.
-    The agent writes no request to a Node whose ids differ from the host's. The match waits for a limited
-    time, and only if the other ids agree and a request would end pods.
+    The agent writes no request to a Node whose ids differ from the host's, as the boot id does after a
+    reboot. The wait is limited. It counts from the match or from `online_since`, whichever is later: that is
+    the uptime since which the API server has been reachable, and the kubelet could not report before.
     """
-    if node.is_idle:
+    if node.is_idle:  # a request would end no pods
         return False
     identity_after_report = attrs.evolve(node.identity, boot_id=host.boot_id)
-    if identity_problem("", host, identity_after_report):
+    is_other_host = bool(identity_problem("", host, identity_after_report))
+    if is_other_host:
         return False
     seconds_waited = uptime - max(match.uptime, online_since)
     return seconds_waited < _KUBELET_START

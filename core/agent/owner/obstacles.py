@@ -117,6 +117,7 @@ def session_count(sessions: Sequence[Session]) -> str:
     A desktop counts as locked while a greeter has its screen.
     """
     desktops = [session for session in sessions if session.is_desktop and not session.has_ended]
+    # `sign_at` returns why a person may be using a session, and None if the session is not in use.
     locked = sum(sign_at(session, sessions) is None for session in desktops)
     return f"{counted(len(desktops), 'desktop session')}, {locked} locked"
 
@@ -166,10 +167,10 @@ def _session_warnings(desk: Desk) -> Iterator[str]:
         if process in desk.programs and helper not in desk.programs
     ]
     for session in desk.sessions:
-        sign = sign_at(session, desk.sessions)
+        may_be_in_use = sign_at(session, desk.sessions) is not None
         desktop = f"the desktop of uid {session.uid}"
         times = desk.gnome.get(session.uid)
-        if sign is not None and session.is_console:
+        if may_be_in_use and session.is_console:
             until = (
                 "is not lent before that user logs out"
                 if desk.waits_for_absence
@@ -184,7 +185,7 @@ def _session_warnings(desk: Desk) -> Iterator[str]:
                 f"{desktop} does not lock by itself; unless its user locks it, {consequence}; "
                 "turn on Blank Screen and Automatic Screen Lock in GNOME's settings"
             )
-        elif sign is None:
+        elif not may_be_in_use:
             continue
         elif silent_lockers:
             yield f"{silent_lockers[0]} does not tell logind of its lock, so {consequence}; {_PAGE}"
@@ -197,7 +198,7 @@ def _session_warnings(desk: Desk) -> Iterator[str]:
 
 def _remote_desktop_warnings(desk: Desk) -> Iterator[str]:
     """Yield a warning for each remote desktop that logind does not show."""
-    # xrdp starts such a server, too, and does tell logind of the desktop.
+    # xrdp also starts a process of `REMOTE_DESKTOPS`, but logind shows its desktop, so it needs no warning.
     uids_shown_by_logind = {
         session.uid
         for session in desk.sessions
@@ -227,7 +228,9 @@ def _sleep_warnings(desk: Desk) -> Iterator[str]:
             yield f"GNOME's settings of uid {uid} cannot be read, so its idle times are unknown; use sudo"
         elif times.suspend is not None and not node.wants_timer:
             is_greeter = not any(session.uid == uid and session.is_of_person for session in desk.sessions)
-            lock_after = 0 if is_greeter or not desk.on_unlock else times.lock
+            # The owner's absence begins with the screen lock, unless no lock is waited for.
+            waits_for_lock = desk.on_unlock and not is_greeter
+            lock_after = times.lock if waits_for_lock else 0
             yield from _idle_suspend_warnings(node, times.suspend, lock_after)
     if desk.needed is not None and (node.wants_timer or lock_end(node)):
         yield f"the host is not kept awake now, because {NEEDED_BECAUSE[desk.needed]}"
@@ -246,7 +249,8 @@ def _sleep_warnings(desk: Desk) -> Iterator[str]:
 def _idle_suspend_warnings(node: NodeState, suspend_after: int, lock_after: int | None) -> Iterator[str]:
     """Yield the warnings about GNOME's idle suspend, for a host without a wake-up timer.
 
-    The times are idle seconds. The owner's absence counts from the lock.
+    GNOME suspends the host after `suspend_after` seconds without input, and locks the screen after
+    `lock_after` (None: never). The absence that `awayFor` demands begins with that lock.
     """
     it_suspends = f"GNOME suspends this host after {_duration_text(suspend_after)} without input"
     if not node.closed and node.awake_until is None:

@@ -27,8 +27,8 @@ _SEARCH_INTERVAL: Final = 5.0
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
     """Exit if a read of the host has hung for too long, so that the agent is started again.
 
-    A hanging agent misses the owner's programs. It first delivers the waiting requests for the host. It also
-    waits some seconds after it has noticed the hang, because the whole process may only have been paused.
+    A hanging agent misses the owner's programs. Before it exits, the agent delivers the waiting requests for
+    the host. It also gives the read some seconds to resume, in case the whole process was only paused.
     """
     lifetime = state.lifetime
     noticed_at = lifetime.hang_seen_at
@@ -60,7 +60,8 @@ def on_host_checked(state: AgentState, event: HostChecked, clocks: Clocks) -> St
         return _exit(state, log, is_removed=True)
     if _why_host_has_left(state, clocks):
         return _search_kubernetes_if_due(state, clocks)
-    if not state.lifetime.awaited_pid:
+    was_about_to_uninstall = bool(state.lifetime.awaited_pid)  # it waited for a kubelet or pod to end
+    if not was_about_to_uninstall:
         return StepResult(state)
     log = Log("info", "the host is in its cluster again; the agent stays installed")
     return StepResult(evolve(state, lifetime=evolve(state.lifetime, awaited_pid=0)), (log,))

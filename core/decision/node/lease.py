@@ -17,9 +17,10 @@ def lease_end(present: datetime | None, now: datetime, policy: Policy) -> dateti
     """Return the expiry time to write on the Node: `present` until its renewal is due, then a new one.
 
     `present` is the time that a label or annotation such as `awake-until` has now. It runs out if the
-    controller stops. A simulation saves the renewals: it gets a time that never comes.
+    controller stops. A time that is more than `LEASE` ahead is replaced, too.
     """
     if not policy.renew_marks:
+        # A simulation skips the hourly renewals, so it needs a time that never expires.
         return from_seconds(LAST_SECOND)
     if present is not None and now < renewal_of(present) and present <= later(now, LEASE):
         return present

@@ -38,11 +38,11 @@ class TaintPlan:
 def plan_taints(
     wanted: Sequence[NodeTaint], present: Sequence[FoundTaint], applied: Sequence[Taint]
 ) -> TaintPlan:
-    """Merge the wanted taints into those that the Node has.
+    """Merge the wanted taints into those that the Node has (`present`). `applied` are those that we have set.
 
     * Missing: add it.
     * Ours, with another value: update it.
-    * As wanted, but not ours, such as one that the kubelet has registered with: keep it. It stays theirs.
+    * As wanted, but set by another party, such as the kubelet: keep it, and do not record it as ours.
     * Same key and effect, but another value that is not ours: keep it, and report a conflict.
     * Ours, unchanged and no longer wanted: remove it.
     """
@@ -58,6 +58,7 @@ def plan_taints(
         if not is_ours:
             kept.append(taint)
             if identity in ours_after:
+                # We want this taint too, but another party has set it. Neither add it nor record it as ours.
                 wanted_value = ours_after.pop(identity)
                 if wanted_value != value:
                     conflicts.append(taint)

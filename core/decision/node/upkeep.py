@@ -59,6 +59,7 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
         return plan
     awake_actions, wakes = awake_upkeep(context)
     if context.keeps_host and context.is_due_back_now:
+        # The owner waits for the host, so only the sleep lock is kept up to date.
         return _with_actions(plan, awake_actions, wakes)
     recorded = applied_taints(node.annotations)
     notice = notice_of(context)
@@ -67,9 +68,9 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     begins_removal = plan.shutdown is not None and context.status.shutdown is None
     actions: tuple[Action, ...]
     if begins_removal or any(isinstance(action, ChangeNode | Cordon) for action in planned):
-        actions = ()
+        actions = ()  # the removal or the plan's own patch comes first; the next reconcile does the upkeep
     elif context.paused_by is not None:
-        actions = labelling
+        actions = labelling  # during a pause, only the hours in the labels go on counting down
     else:
         actions = _node_patches(context, node, taints, labelling, closes=plan.closes)
     events = plan.events
@@ -104,14 +105,14 @@ def _node_patches(
     actions.extend(set_up_agent(context, node))
     if actions:
         return tuple(actions)
-    # An older admission policy refuses this patch, so it waits until all other upkeep is done.
+    # Cap `kept-until` last and alone: the admission policy of an older 5-Spot refuses that patch.
     return _cap_kept_until(context, node)
 
 
 def lacks_taints(context: ReconcileContext, node: NodeView) -> bool:
-    """Whether the upkeep has yet to change the taints of a wanted Node.
+    """Whether the taints of a Node that should be lent still have to be written.
 
-    A closed Node opens only after that, so that the scheduler never finds it without its taints.
+    A closed Node opens only after that write, so that the scheduler never finds it without its taints.
     """
     return bool(_set_taints(node, _taint_plan(context, node, notice_of(context), closes=False)))
 
@@ -139,7 +140,7 @@ def _label_actions(
 ) -> tuple[tuple[SetLabels, ...], tuple[datetime, ...]]:
     """Return the action that updates the Node's labels, and when the next update is due.
 
-    While the Node `closes`, there is none: the removal itself removes the labels with the hours.
+    While the Node `closes`, return neither: the removal itself deletes the labels that count the hours left.
     """
     if not context.keeps_host:
         return withdraw_labels(node), ()

@@ -35,9 +35,11 @@ class PlainContext(ReconcileContext):
 
     @property
     def hold_on_host(self) -> str | None:
-        """The copy of a hold in the annotation of a closed Node; else None.
+        """The text of the Node's annotation that copies a hold from status; None without one.
 
-        If a person has opened the Node since, its hold is over.
+        Also None if the Node is lent: a person has opened it since the reclaim, which ends the hold.
         """
         node = self.joined
-        return node.annotations.get(RECLAIM_HOLD) if node is not None and not self.keeps_host else None
+        if node is None or self.keeps_host:
+            return None
+        return node.annotations.get(RECLAIM_HOLD)

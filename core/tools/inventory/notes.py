@@ -38,7 +38,10 @@ def unprotected_notes(rows: Sequence[SheetRow], pattern: Mapping[str, Any]) -> l
     have one.
     """
     lines = [row.line for row in rows if not program_entries(row.cells.get("programs", ""))]
-    if not lines or agent_note(pattern):
+    if not lines:
+        return []
+    pattern_has_program_or_trigger = bool(agent_note(pattern))
+    if pattern_has_program_or_trigger:
         return []
     which = "no machine has a program" if len(lines) == len(rows) else f"no program in {_line_ranges(lines)}"
     remedy = "fill in the column programs, or add --on-unlock"
@@ -134,6 +137,7 @@ def _label_cases(rows: Sequence[SheetRow], label_columns: Sequence[str]) -> Iter
     spellings: dict[tuple[str, str], str] = {}
     for row in rows:
         pairs = label_cells(row, label_columns)
+        # A key occurs twice if the column `labels` sets it, too. The last text wins.
         final_texts = {key: text for key, text in pairs if is_label(text)}
         for key in map(label_key, label_columns):
             if key not in dict(pairs):

@@ -25,7 +25,9 @@ def query_advice(query: str, *, hold_if_empty: bool) -> str | None:
     else:
         return None
     text = f"`{operator}` {effect}; write `{operator} bool`, which returns 1 or 0"
-    if _SET_OPERATOR.search(code) or _without_counts(code) != code:
+    counts_series = _without_counts(code) != code
+    # With `bool`, a false comparison keeps its series, so set operators and counts have to change, too.
+    if _SET_OPERATOR.search(code) or counts_series:
         text += (
             "; do so in each comparison, and write `(a) * (b)` for `a and b`, `(a) + (b)` for `a or b`, "
             "and sum for count"
@@ -34,11 +36,14 @@ def query_advice(query: str, *, hold_if_empty: bool) -> str | None:
 
 
 def comparison_that_keeps_zero(query: str) -> str | None:
-    """Return the first comparison of a query that may return a 0, which counts as false; else None."""
+    """Return the operator of the query's first comparison that may be true for the value 0; else None.
+
+    Without `bool`, a true comparison returns the sample's value, and the provider reads a 0 as false.
+    """
     for match in _FILTER.finditer(_without_counts(_NOT_CODE.sub(" ", query))):
         operator = match[1]
         number = float(match[2]) if match[2] else None
-        may_equal_zero = not number  # zero, or no literal
+        may_equal_zero = number is None or number == 0  # None: the right side is not a literal number
         zero_passes = (
             operator.startswith("<")
             or (operator == "==" and may_equal_zero)

@@ -23,7 +23,7 @@ def missing_objects(
         documents: all documents.
         kubeconfig: the text to put into the kubeconfig Secrets of the clusters.
     """
-    # Never use a kubeconfig of the documents: it is that of a real cluster.
+    # Always add our own Secrets: a kubeconfig in the documents would be that of a real cluster.
     existing = {_identity(document) for document in documents if document.get("kind") != "Secret"}
     namespaces = {provider.namespace for provider in fleet.providers}
     namespaces |= {machine.view.metadata.namespace for machine in fleet.machines}
@@ -42,8 +42,8 @@ def missing_objects(
             secret = _bare_manifest("v1", "Secret", namespace, secret_name)
             wanted[f"{namespace}//{secret_name}"] = secret | {"stringData": {key: kubeconfig}}
     nodes = []
-    for lender, *_ in by_node(fleet.machines):
-        if node := node_of(lender.view):
+    for first_machine, *_others_with_same_node in by_node(fleet.machines):
+        if node := node_of(first_machine.view):
             nodes.append(_node_manifest(node))
     return [document for document in (*wanted.values(), *nodes) if _identity(document) not in existing]
 

@@ -64,8 +64,8 @@ def applied(
     the objects that have no document.
 
     `answers` has the results of dry runs, by `object_label`; other documents are merged by kubectl's rules.
-    If kubectl has recorded no earlier apply of an object, its spec is replaced, except for its switches. With
-    `client_side`, none of its fields is removed then.
+    If a stored object has no last-applied annotation, the document replaces its spec, except for `enabled`
+    and `killSwitch`. With `client_side`, such an object loses no field.
     """
     stored_machines = {_label(each): each for each in old.machines if each.view.metadata.uid}
     stored_providers = {each.label: each for each in old.providers if each.body["metadata"].get("uid")}
@@ -138,8 +138,9 @@ def _refused_edits(new: Fleet, old_fleet: Fleet) -> Iterator[Problem]:
         old = machines.get(machine.key)
         if old is None or old.view.spec in (None, machine.view.spec):
             continue
-        # The rules of `spec.node` need no status, so they hold for two manifests, too.
-        if old.view.metadata.uid or old.view.intent.node_name or machine.view.intent.node_name:
+        # Only a stored machine has a status. The rules of `spec.node` need none, so check manifests for them.
+        old_is_stored = bool(old.view.metadata.uid)
+        if old_is_stored or old.view.intent.node_name or machine.view.intent.node_name:
             before = {**_manifest_of(old), "status": encode(old.view.status)}
             for error in problems_of_update(SCHEDULED_MACHINE, _manifest_of(machine), before):
                 yield machine.origin.problem(_label(machine), error)
@@ -165,12 +166,13 @@ def _manifest_of(machine: Machine) -> Mapping[str, Any]:
 def _merged_with(document: Document, stored: Mapping[str, Any], *, client_side: bool) -> Document:
     """Return the document as the object would be stored after `kubectl apply` over `stored`.
 
-    Without a record of the last apply, each field of the spec that the document lacks is removed, except
-    `enabled` and `killSwitch`. With `client_side`, none is removed then.
+    If `stored` has no last-applied annotation, it loses each field of the spec that the document lacks,
+    except `enabled` and `killSwitch`. With `client_side`, such an object loses no field.
     """
     last = last_applied(stored)
     if last is None and not client_side:
-        # Server-side apply, Flux and Helm write none. Assume that people set only the switches by hand.
+        # Server-side apply, Flux and Helm do not write that annotation. Assume that the last manifest had the
+        # whole spec, except `enabled` and `killSwitch`, which people set by hand.
         spec = stored.get("spec")
         fields = spec.items() if isinstance(spec, Mapping) else ()
         last = {"spec": {key: value for key, value in fields if key not in _SWITCHES}}

@@ -25,9 +25,9 @@ def needs_attention(fleet: Fleet, now: datetime) -> tuple[CheckResult, ...]:
     machines = [each.view for each in fleet.machines]
     needed = _needed_providers(fleet)
     provider_problems = [each for each in checks.providers(needed, now) if each.level is not CheckLevel.OK]
-    # A provider without an answer is one finding, not also one for its machines.
+    # Report a provider without an answer once, in `provider_problems`, and not again for its machines.
     covered_subjects = _unresolved_reasons(machines) if provider_problems else set()
-    covered_subjects.add(fleet_health.HELD)  # `_awaiting_release` has a shorter text
+    covered_subjects.add(fleet_health.HELD)  # `_awaiting_release` reports the holds, with a shorter text
     results = [
         *(
             warning(
@@ -76,10 +76,14 @@ def _needed_providers(fleet: Fleet) -> checks.Providers:
 
 
 def _unresolved_reasons(machines: Sequence[MachineView]) -> set[str | None]:
-    """Return the machines' reasons about providers without an answer, so as to report each only once."""
-    spots = (each.status.spot_schedule for each in machines)
-    # The controller may be unable to read a provider that the user can read.
-    return {spot.reason for spot in spots if spot and not spot.resolved} - {reasons.PROVIDER_UNREADABLE}
+    """Return the reasons that the machines' statuses give for a provider without an answer.
+
+    The caller skips them, because its own check of the providers reports the same problems.
+    """
+    verdicts = (each.status.spot_schedule for each in machines)
+    unresolved = {verdict.reason for verdict in verdicts if verdict and not verdict.resolved}
+    # That check misses a provider that the user can read but the controller cannot, so do not skip this one.
+    return unresolved - {reasons.PROVIDER_UNREADABLE}
 
 
 def _level_of_reason(reason: str) -> CheckLevel:

@@ -151,7 +151,10 @@ class Children:
     def pending(self, key: ChildKey) -> bool:
         """Return whether a child cluster is still being connected, or its Nodes are still being read."""
         entry = self._entries.get(key)
-        if entry is None or entry.told:
+        if entry is None:
+            return False
+        is_known_unreachable = entry.told
+        if is_known_unreachable:
             return False
         return entry.child is None or entry.child.watches.pending(NODES)
 
@@ -209,16 +212,18 @@ class Children:
 
         Also requeue the cluster's machines when it stops responding, or responds again.
         """
-        silent = False
+        was_silent = False
         while True:
             entry.news.clear()
             await self._follow(key, entry)
             self._drop_if_unneeded(key, entry)
-            if entry.child is not None and (entry.child.silence is not None) is not silent:
-                # No watch event says that a child has fallen silent, or answers again without a change.
-                silent = not silent
-                self._on_state(key, frozenset(entry.users))
-            pause = URGENT.first if silent else _LISTEN
+            if entry.child is not None:
+                is_silent = entry.child.silence is not None
+                if is_silent != was_silent:
+                    # No watch event reports that a cluster has stopped responding, or responds again.
+                    was_silent = is_silent
+                    self._on_state(key, frozenset(entry.users))
+            pause = URGENT.first if was_silent else _LISTEN
             await event_or_time(entry.news, self._clock, self._clock.monotonic() + pause)
 
     async def _follow(self, key: ChildKey, entry: _Entry) -> None:
@@ -230,7 +235,8 @@ class Children:
         """
         if key == OWN_CLUSTER:
             if entry.child is None:
-                # With shared slots, slow deletions of pods would delay the status and other reclaims.
+                # A client limits its requests in flight. With only one client, slow deletions of pods would
+                # delay status writes and other reclaims.
                 gateway = self._gateway.second_client(slow_after=URGENT_TIMEOUT)
                 await self._swap(key, entry, self._made(key, entry, gateway), "")
             return
@@ -277,8 +283,9 @@ class Children:
         elif why == entry.why:
             return
         self._metrics.child_resolved(why.reason)
-        # The pods and Nodes of a kept connection may still be pending.
-        entry.why, entry.told = why, entry.child is None
+        entry.why = why
+        # `told` makes `pending` return False. A kept connection may still be reading its pods and Nodes.
+        entry.told = entry.child is None
         self._on_state(key, frozenset(entry.users))
 
     def _drop_if_unneeded(self, key: ChildKey, entry: _Entry) -> None:
@@ -300,8 +307,8 @@ class Children:
     async def _swap(self, key: ChildKey, entry: _Entry, child: Child, text: str) -> None:
         """Replace the previous connection once the new one has read the Nodes, or has had 5 s to do so.
 
-        So the child stays reachable while a token or certificate is renewed. A new kubeconfig that does not
-        work still replaces one that works: the Secret decides.
+        The wait keeps the cluster reachable while a token or certificate is renewed. After the wait, the new
+        connection (`child`, from the kubeconfig `text`) is used even if it does not work.
         """
         before = entry.child
         if before is not None:
@@ -343,6 +350,6 @@ class Children:
         )
         watches.want("nodes", [NODES])
         authors = Authors(gateway, self._clock, self._metrics)
-        # This client has no slots, so a check that hangs delays no deletion.
+        # `unfenced` bypasses the limit on requests in flight, so a hanging read delays no deletion of a pod.
         daemon_sets = DaemonSets(gateway.unfenced, self._clock, functools.partial(self._on_state, key))
         return Child(gateway, watches, heard, authors, daemon_sets, own=key == OWN_CLUSTER)

@@ -60,7 +60,10 @@ class Slots:
         self._notify()
 
     def settled(self, key: str, status: ScheduledMachineStatus | None) -> None:
-        """Record that a machine begins no join or drain, and free its unused slots (`SlotTable.settled`)."""
+        """Cancel a machine's request for a slot, because its decision begins neither a join nor a drain.
+
+        Also free its slot, unless `status` shows a join or drain in progress. None means a deleted machine.
+        """
         self._table.settled(key, status)
         self._notify()
 

@@ -109,6 +109,7 @@ class MemberWatches:
             for reference in references
         ]
         self._users.put(key, places)
+        # Forget since when a member's status has been stale, once no composite uses that member.
         self._stale = {place: since for place, since in self._stale.items() if self._users.of(place)}
         self._watches.want(key, [stream for stream, _, _ in places])
 
@@ -123,15 +124,17 @@ class MemberWatches:
     def _changed(self, stream: WatchSpec[Any], of: tuple[str, str], _old: object, _new: object) -> None:
         """Requeue the composite providers that contain the changed provider `of` (namespace, name).
 
-        A provider of another kind can change the forecast at every level of nesting, so the namespace's
-        cached forecasts are dropped. For a composite, `spec_changed` does that.
+        A composite may contain other composites, up to `DEPTH` levels.
         """
-        if stream == self._own:
-            # Only its direct users read the status of a composite.
-            self._on_news(self._above((stream, *of), 1))
+        namespace, _ = of
+        is_composite = stream == self._own
+        if is_composite:
+            # Only the next level reads a composite's status. `spec_changed` handles a change of its spec.
+            self._on_news(self._above((stream, *of), levels=1))
         else:
-            self._shared.pop(of[0], None)
-            self._on_news(self._above((stream, *of), DEPTH))
+            # The change can alter the forecasts at every level, so drop the namespace's cached ones.
+            self._shared.pop(namespace, None)
+            self._on_news(self._above((stream, *of), levels=DEPTH))
 
     def _state_changed(self, _stream: WatchSpec[Any], users: Iterable[str]) -> None:
         """Drop all cached forecasts and requeue the composites in `users`: a watch has synced or failed."""
@@ -174,8 +177,8 @@ class MemberWatches:
     def seen(self, namespace: str, reference: ScheduleReference) -> Known[ProviderView]:
         """Return the cached status of a provider that a composite combines.
 
-        Also remember since when that status has been about an older spec, which the provider does not
-        publish.
+        If the status is stale, that is, for an older generation of the spec, remember since when. The
+        provider does not publish that time.
         """
         place = (_members_stream(reference.api_version, reference.kind), namespace, reference.name)
         provider, since = seen_provider(self._watches, *place, self._stale.get(place), self._clock.now())

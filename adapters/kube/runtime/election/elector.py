@@ -63,7 +63,8 @@ class Elector:
         """Prepare a candidate for the Lease `namespace/name`, and a watch of it. Nothing runs before `run`.
 
         `identity` is the holder's name in the Lease, and must be unique to this process. `gateway` must not
-        wait for other requests. `clock` should advance during a suspend, because others take over meanwhile.
+        queue a renewal behind other requests. `clock` should advance while the host is suspended, because
+        another candidate may take the Lease meanwhile.
         """
         self._gateway = gateway
         self._clock = clock
@@ -107,7 +108,7 @@ class Elector:
     async def wait_to_lead(self) -> datetime | None:
         """Join the election, and wait until this process leads. `run` does nothing before this call.
 
-        Return when the previous leader last renewed the Lease; None if the Lease is new.
+        Return the time of the previous leader's last renewal; None if the Lease is new.
         """
         self._wants_to_lead.set()
         await self._became_leader.wait()
@@ -233,9 +234,9 @@ class Elector:
         record = self._electing.record
         if record is None:
             return
-        # A claim of ours may have arrived although its response was lost.
-        is_our_claim = self._has_claimed and record.holder == self._electing.identity
-        if not is_our_claim:
+        # The Lease may show an earlier write of this process, even if the response to that write was lost.
+        is_own_write = self._has_claimed and record.holder == self._electing.identity
+        if not is_own_write:
             self._predecessor_renewed_at = record.renewed
 
     async def _create_or_update(self, write: Write) -> Object:

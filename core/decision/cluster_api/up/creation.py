@@ -69,8 +69,9 @@ def _wait_if_unreadable(context: CapiContext) -> Plan | None:
     if unknown is None or isinstance(context.capi, Present):
         return None
     text = messages.unreadable(unknown.why)
-    # In a resting phase, no object existed.
-    state = Existence.JOINING if context.status.phase in RESTING else None
+    # If the stored phase says that no object existed, report a join. Otherwise keep that phase (None).
+    had_no_objects = context.status.phase in RESTING
+    state = Existence.JOINING if had_no_objects else None
     ready = ConditionState("Unknown", unknown.reason, unknown.why)
     return _pending(context, unknown.reason, text, state=state, machine_ready=ready, if_stalled=RUN_DOCTOR)
 
@@ -78,14 +79,14 @@ def _wait_if_unreadable(context: CapiContext) -> Plan | None:
 def _clean_up_refused_spec(context: CapiContext) -> Plan | None:
     """Delete the objects that were created from a spec which the API server refuses.
 
-    The create is retried after the next dry run, or in the next window.
-
-    Status has to report the failed create first, so that a restarted controller also waits.
+    Return None unless a dry run was refused and no Machine exists. The create is retried after the next dry
+    run, or in the next window.
     """
     status = context.status
     check = context.spec_check
     if check is None or check.reason != reasons.DRY_RUN_REFUSED or check != status.spec_check:
         return None
+    # Delete only after status reports the failed create, so that a restarted controller does not retry it.
     ready = condition(status.conditions, reasons.READY)
     if status.phase != Phase.ERROR.value or ready is None or ready.reason not in _REFUSALS:
         return None
@@ -97,11 +98,12 @@ def _clean_up_refused_spec(context: CapiContext) -> Plan | None:
 
 def _with_leftover_deleted(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that it deletes the next leftover infrastructure or bootstrap object."""
-    if (left := remains(context, lambda _role, _view: True, hands_off=False)) is None:
+    leftover = remains(context, is_leftover=lambda _role, _view: True, hands_off=False)
+    if leftover is None:
         return plan
-    return (
-        read_live_first(*left.parts_to_read) if left.parts_to_read else attrs.evolve(plan, groups=left.groups)
-    )
+    if leftover.parts_to_read:
+        return read_live_first(*leftover.parts_to_read)
+    return attrs.evolve(plan, groups=leftover.groups)
 
 
 def _wait_for_previous_machine(context: CapiContext) -> Plan | None:
@@ -135,8 +137,10 @@ def _is_left_over(context: CapiContext, role: Role, view: DependentView) -> bool
         template = spec.bootstrap_spec if role is Role.BOOTSTRAP else spec.infrastructure_spec
         if view.kind != template.kind:
             return True
-    used = meta.deleting or has_capi_owner(view) or HOST_IN_USE in meta.annotations
-    return used or bool(drift(context.machine.made_of, meta.annotations))
+    if meta.deleting or has_capi_owner(view) or HOST_IN_USE in meta.annotations:
+        return True
+    fields_changed_since_create = drift(context.machine.made_of, meta.annotations)
+    return bool(fields_changed_since_create)
 
 
 def _clear_finished_removal(context: CapiContext) -> Plan | None:
@@ -150,7 +154,8 @@ def _clear_finished_removal(context: CapiContext) -> Plan | None:
     plan = _clear_missing(context, messages.CREATING_AGAIN, ())
     if not has_timed_out(context, context.status.shutdown):
         return plan
-    # Cluster API leaves a Node without a provider id. It must not get the time of a drain again.
+    # Cluster API does not delete a Node that has no provider id. Remove it while status still has the expired
+    # deadline: afterwards, its drain would start again with the full timeout.
     settled = orphaned_node.settle(context)
     parts_to_read = dict.fromkeys((*plan.parts_to_read, *settled.parts_to_read))
     return read_live_first(*parts_to_read) if parts_to_read else attrs.evolve(plan, groups=settled.groups)
@@ -193,13 +198,14 @@ def _clear_missing(context: CapiContext, message: str, events: tuple[Event, ...]
 def _wait_for_obstacle(context: CapiContext) -> Plan | None:
     """Return a plan that waits if `obstacle_to_loan` forbids a loan now; else None.
 
-    Unless the obstacle is `hands_off`, a name conflict, a missing Cluster and an orphaned Node come first. A
+    If the obstacle allows a clean-up, a name conflict, a missing Cluster and an orphaned Node come first. A
     missing Cluster is the real cause of a missing kubeconfig, and an orphaned Node has to be removed in any
     case.
     """
     if (obstacle := obstacle_to_loan(context)) is None:
         return None
-    if not obstacle.hands_off:
+    allows_clean_up = not obstacle.hands_off
+    if allows_clean_up:
         earlier_plan = (
             _report_name_conflict(context) or _wait_for_cluster(context) or _remove_orphaned_node(context)
         )
@@ -235,7 +241,8 @@ def _remove_orphaned_node(context: CapiContext) -> Plan | None:
     if orphan.parts_to_read:
         return read_live_first(*orphan.parts_to_read)
     if orphan.elsewhere or orphan.unknown is not None:
-        # This machine needs no child cluster to join, so an expired kubeconfig must not prevent it.
+        # The Node is in another cluster, or cannot be read, as with an expired kubeconfig. The new Machine
+        # can join without access to that Node, so do not wait for its removal.
         orphan = orphaned_node.Settlement(last_node=context.status.last_node)
     if orphan.pending:
         return _pending(
@@ -251,7 +258,8 @@ def _remove_orphaned_node(context: CapiContext) -> Plan | None:
             wakes=orphan.wakes,
         )
     if (orphan.last_node, orphan.node_ref) != (context.status.last_node, context.status.node_ref):
-        # Clear the previous Machine's Node from status before a new Machine exists. A wait goes on.
+        # Clear the previous Machine's Node from status before a new Machine exists. If another machine
+        # still uses the host, status goes on saying so.
         plan = _wait_for_host(context) or _pending(context, reasons.PROVISIONING, messages.CREATING)
         return attrs.evolve(plan, last_node=orphan.last_node, node_ref=None)
     return None
@@ -266,7 +274,7 @@ def _wait_for_spec_check(context: CapiContext) -> Plan | None:
         return read_live_first(Part.SPEC_CHECK)
     if not blocks_creation(check):
         return None
-    # The bootstrap object exists if the first dry run got no answer.
+    # If the first dry run got no response, the bootstrap object was created meanwhile. Delete it.
     return _with_leftover_deleted(context, _pending(context, reasons.UNKNOWN_FIELDS, check.message or ""))
 
 
@@ -291,9 +299,10 @@ def _wait_for_slot(context: CapiContext) -> Plan | None:
 def _create(context: CapiContext) -> Plan | None:
     """Create the missing objects by POST, bootstrap first.
 
-    Usually status is written only after all three were seen, to save a write. It is written first if the next
-    reconcile would otherwise misread the objects: a hold was just released, or an override decides, or did so
-    until now.
+    The objects are the bootstrap object, the infrastructure object and the Machine. To save a write, status
+    is usually written only after all three were seen. It is written now if it would mislead the next
+    reconcile: a hold was just released, an override decides or did so until now, the last reconcile has
+    failed, or status still names a Node.
     """
     spec = context.machine.spec
     if spec is None:

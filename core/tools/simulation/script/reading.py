@@ -61,8 +61,10 @@ class _Reader:
 
     def __init__(self, fleet: Fleet, start: datetime) -> None:
         """Index the fleet's objects by name, to resolve a script for a simulation that begins at `start`."""
-        self._start = self._previous_at = start
+        self._start = start
+        self._previous_at = start
         self._providers = Providers(fleet.providers)
+        # For each object, the provider whose time zone applies. For a provider, that is the provider itself.
         self._provider_of: dict[_Key, _Key | None] = {key: key for key in self._providers}
         for machine in fleet.machines:
             meta = machine.view.metadata
@@ -126,8 +128,9 @@ class _Reader:
             return later(since, value)
         try:
             typed = parse_time(str(value) if isinstance(value, str | int | date) else "")
-            if typed.span is None:
-                # `resolve` searches strictly after an instant, but events may share one.
+            is_duration = typed.span is not None
+            if not is_duration:
+                # `resolve` searches strictly after `since`. Step back, so that two events can share a time.
                 earliest = since if typed.weekday is not None else self._previous_at
                 since = later(earliest, -timedelta.resolution)
             return typed.resolve(self._start, zones, after=since)
@@ -196,10 +199,13 @@ class _Reader:
             return "this is a machine; name a provider" if verb in (Verb.UNREADABLE, Verb.ANSWER) else ""
         if verb in (Verb.RECLAIM, Verb.RELEASE, Verb.PRESENT):
             return "this is a provider; name a machine"
-        if self._providers[key].logic is None:
-            unused = f"a simulation does not use the spec of this {key[0]}; use `answer`"
-            return unused if verb is Verb.EDIT else ""
-        return f"the answer of a {key[0]} follows from its spec; use `edit`" if verb is Verb.ANSWER else ""
+        kind, _, _ = key
+        answer_is_computed = self._providers[key].logic is not None
+        if verb is Verb.EDIT and not answer_is_computed:
+            return f"a simulation does not use the spec of this {kind}; use `answer`"
+        if verb is Verb.ANSWER and answer_is_computed:
+            return f"the answer of a {kind} follows from its spec; use `edit`"
+        return ""
 
 
 def _matches_qualifiers(key: _Key, qualifiers: list[str]) -> bool:
