@@ -45,10 +45,9 @@ class _NoAnswer(FivespotError):  # noqa: N818 - a fact about the server
 def restarts(on_lost_lease: str | None, *, trial: bool = False) -> bool:
     """Whether the process restarts itself after a lost Lease, instead of exiting.
 
-    `--on-lost-lease` decides. By default, it restarts only if a person has started it: on a terminal, or as a
-    trial outside a pod.
-
-    A kubelet, systemd or a script may rely on the exit status 1 (ADR/0063).
+    `--on-lost-lease` decides. By default, the process restarts only if a person has started it: on a
+    terminal, or as a trial outside a pod. Otherwise it exits, because a kubelet, systemd or a script may rely
+    on the exit status 1 (ADR/0063).
     """
     if on_lost_lease is not None:
         return on_lost_lease == "restart"
@@ -80,7 +79,7 @@ def serve(run: Run, options: ProcessOptions, *, restart: bool, at_end: "AtEnd | 
         message = _exit_message(_first_error(group))
     else:
         return
-    # Before 3.11.4, as on Debian 12, Python wraps an error that `except*` raises in a group.
+    # Raise outside `except*`: before 3.11.4, as on Debian 12, Python would wrap the error in a group.
     raise click.ClickException(message)
 
 
@@ -165,9 +164,9 @@ async def _run_until_signal(
 async def _run_with_restarts(run_once: Callable[[], Awaitable[None]], stop: asyncio.Event) -> None:
     """Run the controllers again after each failure, until `run_once` returns or `stop` is set.
 
-    A leader that has lost its Lease thus becomes a standby. Only the first start raises its error, unless
-    that is a lost Lease, throttling or an unavailable server. A repeated error is logged once, and retried
-    less often if the server responds; a lost Lease never counts as repeated.
+    A leader that has lost its Lease thus becomes a standby. An error of the first run is raised, unless it is
+    a lost Lease, throttling or an unavailable server. A repeated error is logged only once. It is also
+    retried less often, unless the server does not respond. A lost Lease never counts as repeated.
     """
     from fivespot.adapters.kube.client.errors import LeadershipLost, Throttled, Unavailable  # noqa: PLC0415
 
@@ -178,8 +177,9 @@ async def _run_with_restarts(run_once: Callable[[], Awaitable[None]], stop: asyn
         except* FivespotError as group:
             error_type = type(_first_error(group))
             message = str(_first_error(group))
-            # Later, retry every error: an API server that is starting refuses permissions, and lacks CRDs.
-            if not last_message and error_type not in (LeadershipLost, Throttled, Unavailable):
+            is_first_run = not last_message
+            # Later runs retry every error: an API server that is starting refuses permissions and lacks CRDs.
+            if is_first_run and error_type not in (LeadershipLost, Throttled, Unavailable):
                 raise
         else:
             return
@@ -195,9 +195,10 @@ async def _run_with_restarts(run_once: Callable[[], Awaitable[None]], stop: asyn
 async def _run_once(
     run: Run, options: ProcessOptions, cluster: "Gateway", stop: asyncio.Event, leader_identity: str
 ) -> None:
-    """Serve metrics and health, and call `run` once, with new connections, caches and metrics.
+    """Serve metrics and health, and call `run` once.
 
-    After a lost Lease, the previous ones are stale. `leader_identity` is the identity in the leader election.
+    Each call makes new connections, caches and metrics, because the old ones are stale after a lost Lease.
+    `leader_identity` is this process's name in the leader election.
     """
     from fivespot.adapters.kube.runtime.manager import Process, readiness  # noqa: PLC0415
     from fivespot.adapters.telemetry.metrics import Metrics  # noqa: PLC0415 - half a second that other commands need not pay

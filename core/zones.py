@@ -92,7 +92,7 @@ def _load(name: str) -> "ZoneInfo":
 
 def _remedy_for_unknown(name: str) -> str:
     """Return what to write instead of `name`, which is not a known zone."""
-    # First: `GMT+8` resembles Etc/GMT+8, which is 16 hours away.
+    # Check for an offset first. Otherwise `GMT+8` would get the advice Etc/GMT+8, which means UTC-8.
     if offset := _OFFSET.fullmatch(name):
         hours, minutes = offset.groups(default="0")
         example = PLACES.get(int(hours)) if int(minutes) == 0 else None
@@ -121,8 +121,8 @@ def _remedy_for_unknown(name: str) -> str:
 def _is_typo(typed: str, known: str) -> bool:
     """Whether `typed` differs by at most one typing error from the zone name `known`, or from its city.
 
-    A name that is only similar is often another city, with another clock: Beijing and Beirut. So is one with
-    another initial (Salem, Belem), or a short one with another letter (Orsk, Omsk).
+    The test is strict, because a similar name is often another city with another clock: Beijing and Beirut.
+    So a wrong initial is no typo (Salem, Belem), and neither is a wrong letter in a short name (Orsk, Omsk).
     """
     city = known.rpartition("/")[2]
     if typed.rpartition("/")[2][:1] != city[0]:

@@ -31,7 +31,8 @@ def exchange_calendar(
 ) -> ExchangeCalendar:
     """Return the sessions of an exchange from `first` to `last`, both included.
 
-    `sessions` also has each day within `beside` of the range, open or not, if the package knows that day.
+    `beside` is a margin before and after that range. The result's `sessions` also has the days of the margin
+    that the package knows; a closed one has no intervals.
 
     Raises:
         NoExchanges: the package is not installed.

@@ -88,10 +88,13 @@ def event_file(
 ) -> EventFile:
     """Read every occurrence that, with its margins, touches the days from `first` to `last`, both included.
 
-    Whole days are days of `zone`. Times without a zone are in `zone`, unless the file has X-WR-TIMEZONE. Then
-    they are in that one, and a series in UTC recurs at the same local time there. If `zone` is None, it is
-    the zone that a file with whole days or such times names, and else UTC.
-    Events marked as free time (TRANSP) count, since the large programs mark whole days so by default.
+    All-day events and times without a zone are read in `zone`. If `zone` is None and the file has either of
+    them, the zone that the file names (`home`) is used; otherwise UTC.
+
+    If the file has X-WR-TIMEZONE, times without a zone are in that zone instead. A series in UTC then recurs
+    at the same local time of that zone.
+
+    Events marked as free time (TRANSP) count, because common calendar programs mark all-day events as free.
 
     Raises:
         NoICalendar: the packages are not installed.
@@ -104,7 +107,8 @@ def event_file(
         raise NoICalendar(
             f"iCalendar files need the packages icalendar and recurring-ical-events; {how_to_install('ical')}"
         ) from error
-    # One day more on either side, for zones that are a day apart, and another for what is counted from there.
+    # Search beyond both ends of the range: two days, because time zones can be more than one day apart, and
+    # a third for the margins. `_touches` drops the surplus occurrences below.
     slack = (3 if margins else 2) * _DAY
     begin = first - slack
     end = last + _DAY + slack
@@ -191,8 +195,8 @@ def _event_names(occurrences: Iterable[_Occurrence]) -> tuple[str, ...]:
 def _occurrence(parsed: Any, zone: ZoneInfo, margins: Margins) -> _Occurrence:
     """Convert one occurrence from recurring_ical_events into a CalendarEvent, with flags for the remarks.
 
-    Times are widened to whole minutes, and dates to whole days of `zone`. Then the margins are added. `place`
-    identifies the event in the file from which the occurrence comes.
+    Times are widened to whole minutes, and dates to whole days of `zone`. Then the margins are added. The
+    result's `place` identifies the occurrence's event in the file.
     """
     if isinstance(parsed.start, datetime):
         exact = instant_meant(parsed.start, zone, time()), instant_meant(parsed.end, zone, time())

@@ -32,5 +32,5 @@ def as_utf8(data: bytes, encoding: str = "utf-8") -> bytes:
             error.end += output.tell()
             raise
         utf8 = output.getvalue().replace(b"\r\n", b"\n")
-    # kubectl adds the last line end, too, which then belongs to a block scalar that ends there.
+    # Add a missing last line end, as kubectl does. It changes the value of a block scalar that ends the file.
     return utf8 if utf8.endswith(b"\n") else utf8 + b"\n"

@@ -78,11 +78,9 @@ def read_contents(
 def _add_text(contents: Contents, text: Text, *, is_alone: bool) -> None:
     """Add the objects and problems of one text to `contents`, or record that the file is skipped.
 
-    Skipped are kustomizations, empty files, and other tools' files in a folder, unless they have an object of
-    5-Spot.
-
-    An empty text that `is_alone`, the only input, is not recorded as skipped: the commands report that as an
-    error.
+    A file without an object of 5-Spot is skipped if it is a kustomization, another tool's file in a folder,
+    or empty. `is_alone` says that the text is the only input. An empty one is then not skipped, so that the
+    commands report it as an error.
     """
     parts = [text.fault] if text.fault else list(_parse_objects(text))
     values = [part.value for part in parts if not isinstance(part, Problem)]

@@ -52,7 +52,11 @@ class Originals:
         return values
 
     def _parse_row(self, row: object) -> tuple[Setting, int | None]:
-        """Return the setting and the value in one row. Raise ValueError for an unsafe or unknown setting."""
+        """Return the setting and its original value in one row of the file.
+
+        Raise ValueError if the setting's path could lead out of the control groups. If `_known` limits the
+        settings, also raise it for any other setting, and for a row without a value.
+        """
         party, group, name, value = typed(row, list)
         setting = Setting(Party(party), typed(group, str), typed(name, str))
         parts = [*os.fsencode(group).split(b"/"), os.fsencode(name)]

@@ -74,12 +74,13 @@ def block_sleep(why: str, *, blocks_idle: bool = False) -> Inhibitor:
 
 
 def _take_weak_sleep_lock(bus: DBusConnection, why: str) -> FileDescriptor:
+    """Take a sleep lock that is weak: root can still suspend the host."""
     try:
         return _inhibit(bus, "sleep", why, "block-weak")
     except DBusErrorResponse as error:
         if not is_error(error, "InvalidArgs"):
             raise
-        # Before logind 257, this mode was the weak one.
+        # Before version 257, logind lacks the mode `block-weak`, and its `block` is weak.
         return _inhibit(bus, "sleep", why, "block")
 
 
@@ -116,7 +117,7 @@ def _subscribed_signals() -> Iterator[StopSignal]:
             signal = bus.recv_until_filtered(signals)
             fields = signal.header.fields
             member = fields.get(HeaderFields.member)
-            # Every user can address a signal to this connection.
+            # Check the sender: any user can send a forged signal to this connection.
             if member in {_SLEEP, _SHUTDOWN} and fields[HeaderFields.sender] == manager(bus).bus_name:
                 yield StopSignal(is_sleep=member == _SLEEP, begins=signal.body[0])
 
@@ -156,7 +157,7 @@ def _request_suspend(bus: DBusConnection, logind: DBusAddress) -> None:
     except DBusErrorResponse as error:
         if not is_error(error, "UnknownMethod"):
             raise
-        # Before logind 248, root cannot ask it to heed the locks.
+        # Before version 248, logind has only this method, which ignores other programs' locks for root.
         call(bus, logind, "Suspend", "b", False)  # noqa: FBT003
 
 

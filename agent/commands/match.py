@@ -137,7 +137,10 @@ def survey(config: AgentConfig, procfs: Procfs) -> Survey:
 
 
 def _only_this_process(procfs: Procfs) -> Itself:
-    """Return this process without its ancestors: the owner's program may be the terminal in which it runs."""
+    """Return the processes to leave out of the matching: only this one, and not its ancestors.
+
+    An ancestor may be a listed program, such as the editor in whose terminal this command runs.
+    """
     itself = procfs.itself()
     family = frozenset((pid, started) for pid, started in itself.family if pid == itself.pid)
     return Itself(pid=itself.pid, family=family)
@@ -150,7 +153,7 @@ def _examine_all(
     jobs = []
     for pid in _pids(procfs):
         job = Job(functools.partial(_examine, procfs, pid, matcher, itself))
-        # Wait only briefly, so that processes that hang reach their deadlines together.
+        # Start the next job soon even if this one hangs, so that the time-outs overlap and do not add up.
         job.wait(JOB_WAIT)
         jobs.append(job)
     for job in jobs:

@@ -156,7 +156,7 @@ def command(
         procfs=options.procfs,
         choice=options.choice,
         processor_times=functools.partial(processor_times, options.load_cgroups),
-        # Only the socket shows that no other agent uses the file of the waiting matches.
+        # Only the agent that has the socket uses `waiting_file`, so that two agents never share that file.
         files=StateFiles(list_copy, None if server is None else waiting_file, telemetry),
         owner_first_dir=owner_first_dir,
         own_pods=socket.with_name(OWN_PODS_NAME),
@@ -176,8 +176,9 @@ def command(
 
 
 def _install_exit_handlers(*, once: bool) -> None:
+    """Make the process exit when a thread fails, and set its exit status for each signal."""
     threading.excepthook = _end_process
-    # With --once, the status 0 would say that the machine is requested back.
+    # With --once, a signal must not exit with 0: that status means that the machine is requested back.
     if not once:
         for number in (signal.SIGTERM, signal.SIGINT):
             signal.signal(number, lambda *_: sys.exit(0))
@@ -191,9 +192,10 @@ def _logs_as_json(log_format: str) -> bool:
 
 
 def _file_to_watch(while_exists: str | None, telemetry: Telemetry) -> str:
-    """Return the file of --while-exists; empty without one, or if a unit of 0.1.0 has passed it unasked.
+    """Return the file of --while-exists, whose loss makes the agent uninstall itself; empty for none.
 
-    The agent removes itself after that file has gone, which a manual installation must not do unasked.
+    Release 0.1.0 wrote this option into the systemd unit of a manual installation, although the user had not
+    asked for it. Such an agent must stay installed, so the option is ignored there.
     """
     if while_exists and is_old_by_hand(own_unit()):
         text = "the unit is from 0.1.0, so --while-exists is ignored; run `5spot-agent install` again"

@@ -44,7 +44,7 @@ def read(path: str) -> bytes:
     """Read the text of a configuration. Raise UnusableConfig if it is missing or unreadable."""
     try:
         with Path(path).open("rb") as file:
-            return file.read(MAX_BYTES + 1)
+            return file.read(MAX_BYTES + 1)  # the extra byte lets the parser refuse a larger file
     except FileNotFoundError:
         raise NothingToMatch(
             f"there is no configuration at {path}; write one there, such as\n"

@@ -91,9 +91,12 @@ def read_cluster(
 ) -> ClusterReading:
     """Return the objects of the cluster that applying `machines` could affect.
 
-    If the cluster cannot be read, this raises FivespotError. In three cases, it only adds a note to the
-    result: there is no kubeconfig; `--overwrite` is given; or the sheet is for Cluster API and no option
-    names the cluster. Scripts for earlier releases print such a sheet without a cluster.
+    If the cluster cannot be read, raise FivespotError. In these cases, only add a note to the result:
+
+    * `--overwrite` is given.
+    * No option names the cluster, and there is no kubeconfig.
+    * No option names the cluster, and the machines are for Cluster API. Earlier releases needed no cluster
+      for these, and scripts rely on that.
     """
     from fivespot.adapters.kube.client.errors import NoKubeconfig  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.existing import require_response  # noqa: PLC0415
@@ -106,7 +109,7 @@ def read_cluster(
     async def connect_and_read() -> None:
         """Fill `reading` with the stored machines and schedules, and for plain Nodes with the Nodes and pods.
 
-        Only if the command also works without a cluster does the first response have a timeout.
+        If the command can do without the cluster, it waits only briefly for the first response.
         """
         # At a terminal, a person may be logging in through an exec plugin.
         connect_timeout = None if os.isatty(0) else timeout_seconds
@@ -115,7 +118,7 @@ def read_cluster(
             with progress("reading the cluster"):
                 await asyncio.wait_for(require_response(gateway), timeout_seconds)
                 await _read_namespaces(gateway, reading, options, machines, is_required=is_required)
-                # With a kubeconfig, the Nodes are those of another cluster.
+                # With `kubeconfigSecretRef`, the machines' Nodes are in another cluster than this one.
                 if options.pattern.is_plain and "kubeconfigSecretRef" not in options.pattern.machine["spec"]:
                     await _read_nodes(gateway, reading, machines)
             if reading.existing:
@@ -155,8 +158,7 @@ async def _read_namespaces(
     """Fill `reading.existing` with the stored objects of each namespace that `machines` name.
 
     `5spot init` compares its output with them. If the user may not read a namespace, raise Forbidden if
-    `is_required`. Otherwise add a warning, and read only the stored schedules with the name of the machines'
-    own.
+    `is_required`. Otherwise add a warning, and read only the stored schedules named like the new one.
     """
     from fivespot.adapters.kube.client import errors, existing  # noqa: PLC0415 - not for --help
 
@@ -178,9 +180,9 @@ async def _read_namespaces(
 async def read_forbidden_namespace(
     gateway: "Gateway", namespace: str, options: InitOptions, error: FivespotError, notes: list[str]
 ) -> list["Object"]:
-    """Add a warning about the refused list to `notes`, and return the schedules with the pattern's name.
+    """Return the stored schedules with the same name as the new one, from a namespace that forbids lists.
 
-    These need only the right to `get`.
+    They are read by name, which needs only the right to `get`. `notes` gets a warning with `error`.
     """
     from fivespot.adapters.kube.client.existing import read_namesakes  # noqa: PLC0415 - not for --help
 

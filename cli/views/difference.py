@@ -161,7 +161,8 @@ def _by_reason(machines: Mapping[str, str], limit: int) -> Iterator[tuple[str, s
         others = [key for _, keys in groups[limit - 1 :] for key in keys]
         groups[limit - 1 :] = [("other reasons; see -o json", others)]
     for why, keys in groups:
-        # Clean the whole text first, so that a cut always ends in `...`.
+        # With a limit, `one_line` reads only the beginning, and could drop the rest without a `...`. So the
+        # inner call first removes the surplus blanks from the whole text.
         yield name_ranges(keys, 3 * limit), one_line(one_line(why), 200)
 
 

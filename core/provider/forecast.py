@@ -63,19 +63,21 @@ class Forecast:
                 instants_left -= 1
                 if instants_left == 0:
                     return None
+                # An edge is the first second of an answer, so the earlier answer is one second before it.
                 at = prediction.edge - _SECOND if self.searches_past else prediction.edge
             changes_at = at + _SECOND if self.searches_past else at
         except OverflowError:
             return None
         is_opposite = prediction is not None and prediction.active is (not active)
+        # If the search is still at `now`, the prediction contradicts `active`. That is no change.
         return changes_at if is_opposite and at != self.now else None
 
     def active_until(self, logic: Logic, change: datetime | None) -> datetime | None:
         """Return until when a provider is sure to stay active, which may be `NO_END`; None if not even now.
 
         A composite publishes this as `activeAtLeastUntil`. The search jumps from one possible change (`edge`)
-        to the next. It ends at `change`, the predicted next transition, or without one `_HORIZON` after the
-        first edge. At that edge a member changes, and the composite searches again.
+        to the next, up to `change`, the predicted next transition. If `change` is None, the search ends
+        `_HORIZON` after the first edge. That is far enough: a member's change starts a new search.
         """
         at = self.now
         search_end = change
@@ -96,8 +98,9 @@ class Forecast:
 
         Each instant costs one lookup for every provider below `logic`.
         """
-        # The limit does not depend on what other forecasts have left in `shared`, nor does the result.
-        return _MAX_LOOKUPS // (len(nesting_of(logic.references, self.members).providers) or 1)
+        # Cached lookups count, too. Otherwise a forecast would depend on which others have run before it.
+        lookups_per_instant = len(nesting_of(logic.references, self.members).providers) or 1
+        return _MAX_LOOKUPS // lookups_per_instant
 
     def predict(self, reference: ScheduleReference, at: datetime) -> Prediction:
         """Return the answer of the referenced provider at `at`, and cache it for the other composites.
@@ -119,7 +122,8 @@ class Forecast:
     def _predict_from_status(self, reference: ScheduleReference, at: datetime) -> Prediction:
         """Predict a provider's answer at `at` from its published status, if its spec does not determine it.
 
-        With `only_announced`, an answer without an announced end counts only up to its `activeAtLeastUntil`.
+        With `only_announced`, an answer counts only up to its `activeAtLeastUntil` (`active_until`), if it
+        has one. An answer with neither that time nor a next transition is then unknown.
         """
         verdict = verdict_of(self.members.seen(reference), reference)
         if verdict.active is None:
@@ -134,7 +138,11 @@ class Forecast:
 
 
 def _predict_past(at: datetime, last_transition: datetime | None, *, active: bool) -> Prediction:
-    """Return `active` back to the transition, the opposite for the second before it, and else unknown."""
+    """Predict the answer at a past instant `at`, for a provider that answers `active` now.
+
+    The answer has been `active` since `last_transition`. One second before that, it was the opposite. Earlier
+    answers are unknown.
+    """
     next_second = at + _SECOND
     if last_transition is None or at >= last_transition:
         return Prediction(active=active, edge=last_transition)
@@ -144,7 +152,11 @@ def _predict_past(at: datetime, last_transition: datetime | None, *, active: boo
 
 
 def _predict_future(at: datetime, next_transition: datetime | None, *, active: bool) -> Prediction:
-    """Return `active` up to the transition, the opposite for the second from then on, and else unknown."""
+    """Predict the answer at a future instant `at`, for a provider that answers `active` now.
+
+    The answer stays `active` until `next_transition`. For one second from then, it is the opposite. Later
+    answers are unknown.
+    """
     if next_transition is None or at < next_transition:
         return Prediction(active=active, edge=next_transition)
     if at == next_transition:

@@ -63,7 +63,7 @@ def _combined_nesting(references: Sequence[ScheduleReference], finished: dict[st
 
     `finished` has the same summary for each provider that the depth-first search has finished.
     """
-    # A member without a result is still being visited, so it contains this provider.
+    # A member that is not `finished` is still being visited, so it leads back to this composite: a cycle.
     below = {reference.label: finished.get(reference.label, _CYCLE) for reference in references}
     if any(member.cyclic for member in below.values()):
         return _CYCLE

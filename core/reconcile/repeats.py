@@ -159,9 +159,9 @@ class NodeHistory:
     def report(self, now: float, *, urgent: bool) -> tuple[StepFailed, float] | None:
         """Return the failure that says that another program undoes our writes to the Node, and when it ends.
 
-        The failure lasts beyond each repeated write. Otherwise the status would flap. Return None without
-        one, or if it is about writes of the other urgency; `urgent` are those for a reclaim or the kill
-        switch.
+        The failure continues for a while after each repeated write, so that the status does not flap.
+        `urgent` selects the writes for a reclaim or the kill switch, or else all others. Return None if the
+        selected writes have no such failure now.
         """
         if self._report is None or now >= self._report_until or urgent is not self._report_is_urgent:
             return None

@@ -81,8 +81,8 @@ class Dated:
         """Divide time into pieces, so that a schedule with holidays or overrides can be searched quickly.
 
         Each of the ascending `spans` is a run of dates with the same weekly windows. Its inner days become
-        one piece. Windows cross midnight, so the days where two spans meet become a piece of their own, a
-        border. That is None until a search needs it.
+        one piece. Windows cross midnight, so its last day and the next span's first day become a piece of
+        their own, a border. A border is stored as None until a search needs it.
         """
         self._spans = tuple(spans)
         self._first_days = tuple(span.first for span in spans)
@@ -90,9 +90,10 @@ class Dated:
         self._pieces: list[Week | Border | None] = []
         for span, next_first_day in zip(spans, [*self._first_days[1:], None], strict=True):
             if next_first_day is not None and next_first_day - span.first <= _REACH_DAYS * 2:
-                continue
-            self._split_long_border(span.first + 1)
-            self._append_piece(span.first + 1, span.week)
+                continue  # the span has no inner day, so the border before it goes on
+            first_inner_day = span.first + 1
+            self._split_long_border(first_inner_day)
+            self._append_piece(first_inner_day, span.week)
             if next_first_day is not None:
                 self._append_piece(next_first_day - 1, None)
 
@@ -146,7 +147,7 @@ class Dated:
             if index == 0:
                 return edge
             start = self._starts[index]
-            # Its week may have an edge at its start, but the state before it is the previous piece's.
+            # Ignore an edge exactly at `start`: the previous piece decides whether the state changes there.
             if edge is not None and edge > start:
                 return edge
             index -= 1
@@ -192,6 +193,7 @@ class Dated:
         """
         edges = edges_of(self._segments(first - _REACH_DAYS, end + _REACH_DAYS))
         inside = tuple(edge for edge in edges if first * DAY < edge < end * DAY)
+        # The edges open and close in turn, so the schedule is open after an odd number of them.
         return Border(inside, opening=bisect_right(edges, first * DAY) % 2 == 1)
 
     def _segments(self, first: int, end: int) -> Iterator[tuple[int, int]]:

@@ -213,12 +213,13 @@ class Machine:
         machine_paused: bool | None = False
         if machine_ref is not None:
             machine_paused = pauses.machines.get((namespace, machine_ref.name), self.machine_paused)
-        if cluster is None:
+        if cluster is None:  # the Cluster was not read
             if machine_ref is None or machine_paused is self.machine_paused:
-                return self
-            # A pause that came from the Machine says nothing about the Cluster.
+                return self  # `pauses` has nothing new
+            # If the Machine was paused, `self.cluster` may be marked as paused only because of that.
             cluster = ClusterView() if self.machine_paused else self.cluster
         elif machine_paused is None:
+            # The Machine was not read. A pause in status that the Cluster does not explain is the Machine's.
             machine_paused = self._reports_pause() and not cluster.paused
         if machine_paused:
             cluster = attrs.evolve(cluster or ClusterView(), paused=True)

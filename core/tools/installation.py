@@ -15,10 +15,10 @@ _OF_A_TRIAL: Final = (
 
 
 def for_trial(manifests: Iterable[dict[str, Any]]) -> list[dict[str, Any]]:
-    """Return the manifests that a trial needs: a controller that runs in a terminal, as its user.
+    """Return the manifests that a trial needs. In a trial, a user runs the controller in a terminal.
 
-    The admission policies are among them: without these, each author of a machine could use that user's
-    permissions.
+    The controller then has that user's permissions. The admission policies are included, because without them
+    each author of a machine could use these permissions.
     """
     return [manifest for manifest in manifests if manifest["kind"] in _OF_A_TRIAL]
 

@@ -60,10 +60,12 @@ def _fields_lost_in_split(body: Mapping[str, Any]) -> list[str]:
     lost = [key for key in body if key not in _OF_AN_OBJECT]
     for key, value in part(body, "metadata").items():
         is_kept_or_rewritten = key in (*_OF_A_MANIFEST, *_OF_THE_SERVER)
+        # An empty value is no loss. Neither is our finalizer, which the controller adds again.
         if not is_kept_or_rewritten and value not in (None, [], [FINALIZER]):
             lost.append(f"metadata.{key}")
     spec = part(body, "spec")
     schedule_enabled = part(spec, "schedule").get("enabled", True)
+    # Unless it is true, `spec.schedule.enabled` overwrites `spec.enabled`. That loses a different value.
     if schedule_enabled is not True and spec.get("enabled", schedule_enabled) != schedule_enabled:
         lost.append("spec.enabled (spec.schedule.enabled replaces it)")
     return lost
@@ -85,8 +87,8 @@ def _is_prometheus(body: Mapping[str, Any]) -> bool:
 def without_credentials(body: Mapping[str, Any]) -> tuple[Mapping[str, Any], str]:
     """Return a valid document without Prometheus credentials, and a note on the flags that it needs, or "".
 
-    `url` stays: without it, the query would be sent to whichever server the operator has named. Old
-    PrometheusSpotSchedules had the credentials in their spec. They are now flags of `5spot provider run`.
+    Old PrometheusSpotSchedules had the credentials in their spec. They are now flags of `5spot provider run`.
+    `spec.url` stays: without it, the query would go to whichever server the provider's operator has named.
     """
     if not _is_prometheus(body):
         return body, ""

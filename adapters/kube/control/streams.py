@@ -66,7 +66,7 @@ def known(read: Callable[[Object], T]) -> Read[Known[T]]:
 def machines_stream(allowed: AllowedGroups) -> WatchSpec[Known[MachineView]]:
     """Return the stream of ScheduledMachines. A spec is valid only if it embeds objects of these groups.
 
-    The result equals MACHINES, whatever the groups.
+    The result compares equal to MACHINES for any groups, so MACHINES can be used to find its cache.
     """
     kind = scheduled_machine(allowed)
 
@@ -202,7 +202,7 @@ def plain_stream(machine: MachineView) -> WatchSpec[Known[DependentView]] | None
 
 @functools.lru_cache(maxsize=256)
 def _unlabelled_stream(stream: WatchSpec[Known[DependentView]]) -> WatchSpec[Known[DependentView]]:
-    """Return the same watch for the objects that lack our label. The cache lets machines share it."""
+    """Return the same watch for the objects that lack our label. With `lru_cache`, machines share it."""
     return attrs.evolve(stream, label=UNLABELLED)
 
 
@@ -222,7 +222,7 @@ def streams_of(machine: MachineView) -> frozenset[WatchSpec[Any]]:
 
 @functools.lru_cache(maxsize=256)
 def _shared_set(*streams: WatchSpec[Any] | None) -> frozenset[WatchSpec[Any]]:
-    """Return the set of these streams without None. The cache lets thousands of machines share one set."""
+    """Return the set of these streams without None. With `lru_cache`, many machines share one set."""
     return frozenset(stream for stream in streams if stream is not None)
 
 

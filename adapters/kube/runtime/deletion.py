@@ -22,7 +22,7 @@ async def await_deleted(
     if reflector is None:
         return
     if body is not None and is_deleting(body):
-        reflector.feed(body)
+        reflector.feed(body)  # the object still exists, as while it has a finalizer
     else:
         reflector.forget(namespace, name, uid)
 

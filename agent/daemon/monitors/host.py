@@ -33,7 +33,7 @@ class HostMonitor:
         """
         if needs_sessions(state):
             self.sessions.start()
-        self.memory.check(state.node)
+        self.memory.check(state.node)  # for `ownerFirst`
         times = None
         load_problem = ""
         if load_limit(state) is not None:
@@ -54,7 +54,10 @@ class HostMonitor:
 
 
 def _is_missing(file: str) -> bool:
-    """Whether a file is known to be missing. If its folder is unreadable, return False: the agent stays."""
+    """Whether the file of --while-exists is known to be missing.
+
+    Return False if its folder is unreadable, so that an error does not make the agent uninstall itself.
+    """
     try:
         return not Path(file).exists()
     except OSError:

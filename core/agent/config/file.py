@@ -154,7 +154,7 @@ def _decode(data: bytes) -> str:
 
 
 def _parse_toml(text: str) -> dict[str, Any]:
-    """Parse TOML. Turn each error of tomllib into an InvalidConfig, with the wrong line if it is known."""
+    """Parse TOML. Turn each error of tomllib into an InvalidConfig, with the faulty line if it is known."""
     try:
         return tomllib.loads(text)
     except RecursionError:
@@ -254,7 +254,8 @@ class _File:
 def _parse_command_entry(text: str) -> Pattern:
     """Parse an entry of `match_commands`. Without a prefix, it is always the name of a program.
 
-    Prefixes such as `exact:` apply here as in `killIfCommands`: as a name, `exact:code` would never match.
+    A prefix such as `exact:` has the same meaning as in `killIfCommands`. If it were read as part of the
+    name, `exact:code` would never match.
     """
     pattern = read_entry(text)
     has_prefix = bool(pattern.qualifiers) or text.lstrip().startswith(ARGV_PREFIX)

@@ -65,10 +65,11 @@ def decode(message: bytes) -> Event | None:
         return None
     (kind,) = _UINT32.unpack_from(message, _EVENT_AT)
     if kind == _EXEC:
-        # The process; the thread that called exec comes before it.
+        # The data has two ids of 4 bytes: first the thread that called exec, then its process.
         (pid,) = _UINT32.unpack_from(message, _DATA_AT + 4)
         return Exec(pid)
     if kind == _COMM:
+        # The data has the ids of the thread and of its process, 4 bytes each, and then the new name.
         (pid,) = _UINT32.unpack_from(message, _DATA_AT)
         padded_name = message[_DATA_AT + 8 : _DATA_AT + 8 + _COMM_BYTES]
         return Renamed(pid, padded_name.partition(b"\0")[0])
@@ -82,7 +83,7 @@ def decode(message: bytes) -> Event | None:
 def subscription(number: int, *, listen: bool) -> bytes:
     """Return the netlink message that subscribes to the kernel's process events, or ends the subscription.
 
-    It does not select kinds of events: with exec events alone, the reader wakes up later, and misses
+    It subscribes to all kinds of events. With only exec events, the agent would wake up later, and miss
     short-lived programs.
     The kernel answers with an `Ack` that has `number` plus 1.
     """

@@ -39,7 +39,7 @@ class ProcessorUsage:
     totals: tuple[_Total, ...] = ()
 
     def after(self, now: float, counters: Mapping[str, float]) -> "ProcessorUsage":
-        """Return the usage with another reading. A group that is new, or made anew, counts from now on.
+        """Return the usage with another reading. A new or recreated control group counts from now on.
 
         `counters` has the total processor seconds of each of the owner's control groups. Only the readings
         that the average over `WINDOW` needs are kept. After a longer gap, the measurement starts again.
@@ -52,6 +52,7 @@ class ProcessorUsage:
         )
         totals = (*self.totals, _Total(now, used_since + used_before))
         count_before_window = sum(total.at <= now - WINDOW for total in totals)
+        # Keep the last reading before the window, so that the readings cover all of it.
         first_needed = max(0, count_before_window - 1)
         return ProcessorUsage(counters, totals[first_needed:])
 

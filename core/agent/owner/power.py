@@ -69,17 +69,19 @@ def lid_of(
         return Lid.DOCKED if is_docked else Lid.OPEN
     if not takers:
         return Lid.CLOSED
+    # logind leaves the lid to a program with the lock. Only a known desktop then suspends the host.
     desktop_handles_lid = _has_name(takers, _LID_PROGRAMS) or _has_name(desktops, _LID_DESKTOPS)
     return Lid.CLOSED_FOR_DESKTOP if desktop_handles_lid else Lid.OPEN
 
 
 def lid_after(before: Lid | None, present: Lid, *, on_battery: bool) -> Lid:
-    """Return the state of the lid to act on: `present`, unless the lid was closed in a dock `before`.
+    """Return the state of the lid to act on, from its previous state `before` and the reading `present`.
 
-    On mains power, such a lid counts as docked until it is opened. A monitor that goes dark may look like a
-    dock that is gone.
+    A lid that was closed in a dock stays DOCKED until it is opened, or the host runs on battery. Otherwise
+    the host would sleep when its monitor goes dark, because that can look as if it had left the dock.
     """
-    return Lid.DOCKED if before is Lid.DOCKED and present.wants_sleep and not on_battery else present
+    seems_undocked = before is Lid.DOCKED and present.wants_sleep
+    return Lid.DOCKED if seems_undocked and not on_battery else present
 
 
 def is_plasma(session: Session, takers: Collection[str]) -> bool:

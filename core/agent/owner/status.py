@@ -120,7 +120,7 @@ class Loan:
     def hold(self) -> RequestCause | None:
         """The cause of the current hold, or of the one that the Node's request will begin; else None.
 
-        A hold that a keep has caused gives None, too: the keep is reported by itself.
+        Also None for a hold that a keep has caused, because `keep_lines` reports that.
         """
         if (node := self.node) is None:
             return None
@@ -129,7 +129,7 @@ class Loan:
 
     @property
     def is_settled(self) -> bool:
-        """Whether the Node is known to have a reclaim request, or to need none. `request` then succeeds."""
+        """Whether the Node is known to have a request, or to need none: `5spot-agent request` succeeds."""
         requested = self.node is not None and self.node.requested
         return not (self.problem or self.runs_kubernetes) and (self.is_idle or requested)
 
@@ -151,13 +151,14 @@ class Loan:
         """Whether the cordon shows that the controller has begun to obey the request."""
         if self.node is None or self.is_unmanaged:
             return False
-        # A drain or an administrator may have set the cordon. An answer closes a plain Node in seconds.
+        # The controller closes a plain Node within seconds of a request. If the request is overdue, the
+        # cordon must have another cause: a drain, or an administrator.
         is_ignored = self.node.is_plain and self.overdue_since is not None
         return self.node.cordoned and not self.is_closed and not is_ignored
 
     @property
     def awaits_delivery(self) -> bool:
-        """Whether a cause to request the host has not reached the Node yet, and pods may run."""
+        """Whether the agent has yet to write a request to the Node, while pods may still run."""
         has_nothing_to_end = self.is_closed and self.is_idle and not self.problem
         return self.undelivered and not has_nothing_to_end
 
@@ -187,6 +188,7 @@ def status_lines(
 ) -> Iterator[str]:
     """Yield the lines of `5spot-agent status`. Times are in `zone`, by default that of the host.
 
+    `hangs` says that the agent is stuck in a read.
     `why_blind` says why the agent may miss a program, and `failures` why it would not notice a trigger.
     `source` says where the program list comes from. `details` has the present values of the triggers.
     """
@@ -198,7 +200,7 @@ def status_lines(
             f"on {loan.match.at.astimezone(zone):%Y-%m-%d at %H:%M:%S}."
         )
     yield from request_lines(loan, zone)
-    # After the lines of earlier releases, which a script may read by their position.
+    # Add new lines only below: earlier releases print those above, and scripts may read them by position.
     yield from keep_lines(loan, zone)
     main_reason, further_reasons = _why_lent_or_not(loan, zone)
     yield from main_reason
@@ -251,7 +253,7 @@ def _sleep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
 
 def lent_line(loan: Loan) -> str:
     """Return the sentence that tells the owner whether the machine is lent."""
-    if loan.runs_kubernetes:
+    if loan.runs_kubernetes:  # although the agent has found no Node
         why = one_line(loan.problem or loan.absence)
         return f"This machine is probably lent: Kubernetes runs on it. The agent cannot check it now: {why}."
     if loan.problem:
@@ -274,9 +276,11 @@ def lent_line(loan: Loan) -> str:
 
 def keep_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
     """Yield the line about the owner's `request --until`; nothing if there is none."""
-    until = loan.waiting_until
+    until = loan.waiting_until  # the end of a keep that the agent has yet to write to the Node
+    # An earlier Node had this keep, so the cluster has got it. The agent only repeats it for the next Node.
     awaits_new_node = loan.was_delivered and loan.node is None
     if until is not None and not awaits_new_node:
+        # An end that is not in the future cancels a keep.
         wish = f"to keep it until {_format_time(until, zone)}" if until > loan.at else "to keep it no longer"
         yield f"Your request {wish} has not reached the cluster. {_REFUSED if loan.refused else _TRYING}"
         return
@@ -316,8 +320,8 @@ def request_lines(loan: Loan, zone: tzinfo | None) -> Iterator[str]:
 def hold_and_presence_lines(loan: Loan) -> list[str]:
     """Return the lines on why the host is not lent, apart from a keep: a hold, and the owner's presence.
 
-    The presence counts only with `awayFor`. Its line says what shows that the owner is there, or how much of
-    the absence is missing.
+    The presence counts only with `awayFor`. Its line names a sign that the owner is there, or says for how
+    much longer the owner has to stay away.
     """
     node = loan.node
     if node is None or loan.problem or loan.is_unmanaged:
@@ -326,13 +330,13 @@ def hold_and_presence_lines(loan: Loan) -> list[str]:
     if not (node.closed or is_about_to_close):
         return []
     hold_lines = [_hold_line(loan)] if loan.hold else []
-    # Before its answer, the cluster does not wait for an absence.
+    # The controller waits for the owner's absence only after it has closed the Node.
     if node.away_for is None or not node.closed:
         return hold_lines
     cluster_waits = f"The cluster waits until you have been away for {node.away_for.text}"
     first_sign = next((sign for sign in Sign if sign in loan.signs), None)
     waiting_line = f"{cluster_waits}: {first_sign.value}." if first_sign else f"{cluster_waits}."
-    # An absence ends the hold of a program or a trigger, and no other cause.
+    # The first line is the main reason. The owner's absence ends neither a keep nor a hold by hand.
     outlasts_absence = loan.is_kept or loan.waiting_until is not None or loan.hold is RequestCause.BY_HAND
     if outlasts_absence or not node.is_asked(loan.at):
         return [*hold_lines, waiting_line]
@@ -347,7 +351,7 @@ def hold_and_presence_lines(loan: Loan) -> list[str]:
 
 
 def _hold_line(loan: Loan) -> str:
-    """Return the sentence that tells the owner of a hold: one to come, or one with or without pods left."""
+    """Return the sentence about a hold. It differs while the Node is still open, or still has pods."""
     if not loan.is_closed:
         return _HOLD_TO_COME
     return _HELD_WITH_PODS if loan.has_pods else _HELD
@@ -359,8 +363,10 @@ def _why_lent_lines(loan: Loan, node: NodeState, zone: tzinfo | None) -> Iterato
     since = ""
     if seconds_lent is not None and seconds_lent > 0:
         since = f" on {_format_time(loan.at - timedelta(seconds=seconds_lent), zone)}"
-    # A plain Node is also open after a new registration, or after the loss of its taint.
-    if node.lent_since or (node.managed and not node.claimed):
+    # A Node of Cluster API exists only during a loan. A plain Node can be open without one (`lent_since`):
+    # after a new registration, or after the loss of its taint.
+    is_cluster_api_node = node.managed and not node.claimed
+    if node.lent_since or is_cluster_api_node:
         yield f"Its schedule, or your IT department, has begun this loan{since}."
     else:
         yield "It is open to other people's work, although 5-Spot has begun no loan."

@@ -63,14 +63,14 @@ def on_config_read(state: AgentState, event: ConfigRead, _clocks: Clocks) -> Ste
 def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepResult:
     """Switch to the Node's program list if that has changed, unless the agent has a file of its own.
 
-    If a request would end no pod now, also require a full scan once that changes.
     A valid list is stored, so that the agent has it after a boot without a network.
     """
-    if not state.is_armed:
+    request_would_end_pods = state.is_armed
+    if not request_would_end_pods:
         state = _without_scanned_loan(state)
     if state.settings.list_file or state.node is None:
         return StepResult(state)
-    # The stored copy has to be usable as a list of its own, as after a rollback.
+    # Uncomment the newer keys first: the stored copy may be read as an ordinary file, as after a rollback.
     text = with_known_keys(state.node.config)
     if text == state.scans.node_text:
         return StepResult(state)
@@ -84,17 +84,17 @@ def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepRes
 
 
 def on_node_missing(state: AgentState, _event: NodeMissing, _clocks: Clocks) -> StepResult:
-    """Forget the loan of the last full scan, so that the next Node gets a new full scan."""
+    """Require a new scan of all processes for the next loan, because the Node is gone."""
     return StepResult(_without_scanned_loan(state))
 
 
 def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> StepResult:
     """Begin a scan of the processes if one is due.
 
+    A partial scan is due at a fixed interval. A new program list or a new loan needs a full scan at once,
+    which reports each match again. Until that scan ends, no heartbeat lets pods onto the Node.
+
     Only events from the watcher thread begin a scan, so one scan never overtakes another.
-    A new program list or a new loan needs a scan of all processes, which reports each match again. Until it
-    ends, the Node gets no heartbeat that lets pods onto it. Otherwise a partial scan runs at a fixed
-    interval.
     """
     scans = state.scans
     due_at = clocks.uptime + _SCAN_INTERVAL
@@ -122,8 +122,8 @@ def on_execs_lost(state: AgentState, _event: ExecsLost, _clocks: Clocks) -> Step
 def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> StepResult:
     """Record the end of a scan of the processes, so that the next heartbeat can confirm the program list.
 
-    If other users' processes were `hidden`, the scan does not count: report that in /readyz, and restart the
-    count of the owner's absence.
+    If the agent cannot see other users' processes, `event.hidden` says why. The scan then does not count:
+    report that in /readyz, and restart the count of the owner's absence.
     """
     scans = evolve(state.scans, hidden=event.hidden)
     if event.hidden:
@@ -131,7 +131,8 @@ def on_scan_finished(state: AgentState, event: ScanFinished, clocks: Clocks) -> 
     else:
         result = Heartbeat(digest=list_digest(scans.config), owner_first=event.owner_first)
         scans = evolve(scans, result=result, finished_at=clocks.uptime)
-    updates_readyz = event.hidden != state.scans.hidden or state.scans.result is None
+    had_no_result = state.scans.result is None
+    updates_readyz = event.hidden != state.scans.hidden or had_no_result
     actions = (SetProblem("processes", event.hidden),) if updates_readyz else ()
     return StepResult(evolve(state, scans=scans), actions)
 
@@ -166,6 +167,7 @@ def _reclaimable_loan_id(state: AgentState) -> str | None:
 def _without_scanned_loan(state: AgentState) -> AgentState:
     """Return the state that requires a full scan as soon as a request would end pods again.
 
-    Until then matches are dropped, so programs that still run have to be matched again.
+    While a request would end no pod, the agent drops its matches. The full scan matches the programs that
+    still run once more.
     """
     return evolve(state, scans=evolve(state.scans, loan_id=None))

@@ -45,17 +45,17 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     node = our_node(obs, meta, capi)
     joined = joined_node(obs, meta, node, capi_view, paused=paused_by is not None)
     request = reclaims.request_on(value_of(joined))
-    requested = None
-    stale = None
+    accepted_request = None
+    stale_request = None
     if request is not None and reclaims.accepts_request(machine):
         if reclaims.is_stale(request, machine, capi_view):
-            stale = request
+            stale_request = request
         else:
-            requested = request
+            accepted_request = request
     begun = _has_unrecorded_objects(status, capi_view, value_of(bootstrap), value_of(infrastructure))
     # A Machine that could not be read may exist, and must not be removed.
     may_exist = isinstance(capi, Unknown) or (capi_view is not None and not capi_view.metadata.deleting)
-    verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=may_exist)
+    verdict, spot, facts = targets.facts_of(obs, now, policy, accepted_request, begun=begun, lent=may_exist)
     target = targets.target_of(facts)
     bootstrap = _absent_if_unserved(bootstrap, status.bootstrap_ref, capi, up=target.up)
     infrastructure = _absent_if_unserved(infrastructure, status.infrastructure_ref, capi, up=target.up)
@@ -76,7 +76,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
         infrastructure=infrastructure,
         node=node if target.up else joined,
         request=request,
-        stale=stale,
+        stale=stale_request,
         foreign=foreign,
         cluster=cluster,
         paused_by=paused_by,
@@ -94,16 +94,16 @@ def _absent_if_unserved(
 
     Args:
         known: what was read of the object.
-        recorded: the reference to the object in status. Without one, nothing was created, and a removal need
-            not wait.
-        capi: the CAPI Machine of the object. Cluster API removes a Machine after its infrastructure and
-            bootstrap object.
-        up: whether the machine is wanted. Then the server has to serve its kinds.
+        recorded: the reference to the object in status.
+        capi: the CAPI Machine of the object; None if the object is that Machine.
+        up: whether the machine is wanted.
     """
     if not isinstance(known, Unknown) or known.served:
         return known
     if recorded is None:
+        # Nothing was created, so a removal need not wait. A wanted machine needs the kind, so Unknown stays.
         return known if up else Absent(live=True)
+    # Cluster API removes a Machine after its other objects. So if the Machine is gone, they are, too.
     return Absent(live=capi.live) if isinstance(capi, Absent) else known
 
 
@@ -123,13 +123,14 @@ def _has_unrecorded_objects(
 ) -> bool:
     """Whether objects of the machine were created that status does not record yet, and no removal began.
 
-    Objects that were created because of an override do not count: they do not show that the provider's answer
-    was active.
+    `dependents` are the bootstrap and the infrastructure object. Objects that were created because of an
+    override do not count: they do not show that the provider's answer was active.
     """
     if not may_lack_record(status):
         return False
     if capi is not None:
         return not capi.metadata.deleting
+    # There is no Machine. An object that a Machine has owned is left from an earlier loan.
     return any(
         view is not None and not view.metadata.deleting and not ownership.has_capi_owner(view)
         for view in dependents

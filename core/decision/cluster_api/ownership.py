@@ -24,14 +24,15 @@ def reference(view: CapiMachineView | DependentView) -> ObjectReference:
 def is_ours(meta: Metadata, machine: Metadata, recorded: ObjectReference | None) -> bool:
     """Whether an object belongs to this machine: it has our label, and our owner reference or no controller.
 
-    If status recorded the object, its label or its owner reference is enough. Status alone proves nothing: a
-    user who may write it could have any object deleted. The owner's uid does not matter, because backups
-    restore owners with new ones. `--cascade=orphan` leaves objects without an owner.
+    If the object is the one that status has `recorded`, either the label or the owner reference is enough.
     """
     labelled = meta.labels.get(MACHINE_LABEL) == machine.name
+    # `owned_by` ignores the uid, because a ScheduledMachine that is restored from a backup has a new one.
     owned = owned_by(meta, machine) is not None
     if recorded is not None and recorded.uid and recorded.uid == meta.uid:
+        # Status alone proves nothing: a user who may write status could make us delete any object.
         return labelled or owned
+    # After a deletion with `--cascade=orphan`, our objects have the label, but no controller.
     return labelled and (owned or has_no_controller(meta))
 
 
@@ -57,8 +58,8 @@ def is_in_other_cluster(capi: CapiMachineView, machine: MachineView) -> bool:
 def foreign_roles(obs: Observation) -> tuple[Role, ...]:
     """Return the roles of the objects that have the machine's name, and are not ours.
 
-    If the Machine of our name refers to an object, they belong together. When a user has taken the Machine
-    over, a deletion of its infrastructure object would stop the host.
+    An object to which the CAPI Machine refers is ours exactly if that Machine is. Otherwise we could delete
+    the infrastructure object of a Machine that a user has taken over, which would stop its host.
     """
     machine = obs.machine
     status = obs.machine.status

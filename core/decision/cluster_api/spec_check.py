@@ -53,19 +53,20 @@ def passed_short_check(machine: MachineView) -> SpecCheck:
     return SpecCheck(digest=machine.digest)
 
 
+def _has_passed_short_check(obs: Observation) -> bool:
+    """Whether the observation's latest dry run is a passed short check of the present spec."""
+    return obs.spec_check == Present(passed_short_check(obs.machine))
+
+
 def short_check(obs: Observation) -> Create | None:
     """Return the create of the infrastructure object if only that needs a dry run; None if all three do.
 
-    That is enough for a new machine without objects or failures, whose real creates check the rest at once.
-    It saves two requests.
+    This short check saves two requests. It is enough for a new machine without objects or failures, whose
+    real creates check the other two objects at once. A dry run after a passed short check covers all three.
     """
     machine = obs.machine
     parts = (obs.bootstrap, obs.infrastructure, obs.capi_machine)
-    if (
-        machine.spec is None
-        or obs.failure is not None
-        or obs.spec_check == Present(passed_short_check(machine))
-    ):
+    if machine.spec is None or obs.failure is not None or _has_passed_short_check(obs):
         return None
     if not all(isinstance(part, Absent) for part in parts):
         return None  # an object that exists gets no create
@@ -98,7 +99,8 @@ def _paths(value: object, path: tuple[str, ...]) -> Iterator[tuple[str, ...]]:
 def for_full_check(obs: Observation) -> Observation:
     """Return the observation changed so that all three objects get a dry run, and not the short check.
 
-    Use it for dry runs that no create follows.
+    Use it for dry runs that no create follows. It marks the short check as passed, because `short_check` then
+    chooses the full one.
     """
     return attrs.evolve(obs, spec_check=Present(passed_short_check(obs.machine)))
 
@@ -111,7 +113,7 @@ def needs_check_first(obs: Observation, check: SpecCheck) -> bool:
     """
     if check.reason is not None or obs.spec_check is None:
         return False
-    return obs.failure is not None or obs.spec_check != Present(passed_short_check(obs.machine))
+    return obs.failure is not None or not _has_passed_short_check(obs)
 
 
 def result_of(machine: MachineView, errors: Sequence[DryRunError], now: datetime) -> SpecCheck:
@@ -153,10 +155,10 @@ def _counts_twice(machine: MachineView, error: DryRunError) -> bool:
 
 
 def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck | None:
-    """Return the new `status.specCheck`. It has no reason until the present spec is checked.
+    """Return the new `status.specCheck`: the result of the spec's dry run, with the `reason` None until then.
 
-    The field has the result of the spec's dry run. An edit resets it, and a new result in the observation
-    replaces it. A spec from a release without dry runs is marked `lenient`: its unknown fields block nothing.
+    An edit of the spec resets the result, and a new one in the observation replaces it. A spec from a release
+    without dry runs is marked `lenient`: its unknown fields block nothing.
     """
     machine = obs.machine
     check = machine.status.spec_check
@@ -168,7 +170,7 @@ def current_check(obs: Observation, capi: CapiMachineView | None) -> SpecCheck |
             return None  # an invalid spec has no digest yet
         check = SpecCheck(digest=machine.digest, lenient=predates_dry_runs or None)
     elif machine.spec is None:
-        return check
+        return check  # an invalid spec gets no dry run, so the stored result stays
     elif check.digest != machine.digest:
         check = SpecCheck(digest=machine.digest)
     return _with_new_result(obs, capi, check)
@@ -188,15 +190,17 @@ def _with_new_result(obs: Observation, capi: CapiMachineView | None, check: Spec
     machine = obs.machine
     result = value_of(obs.spec_check)
     passed_only_short_check = result == passed_short_check(machine) and check.reason is None
+    # Only a full check has a reason.
     if result is not None and result.digest == check.digest and result.reason is not None:
         check = attrs.evolve(result, lenient=check.lenient)
+    # A Machine from the present spec exists, and status does not record it yet.
     was_just_created = (
         capi is not None
         and not is_lent(machine.status)
         and not drift(machine.made_of, capi.metadata.annotations)
     )
     if was_just_created and (passed_only_short_check or check.reason == reasons.DRY_RUN_REFUSED):
-        # The API server has accepted the real objects since.
+        # The API server has accepted the real objects, which proves more than the earlier dry run.
         return SpecCheck(digest=check.digest, lenient=check.lenient, reason=reasons.DRY_RUN_PASSED)
     return check
 
@@ -209,10 +213,12 @@ def is_unstored_result(result: SpecCheck, machine: MachineView) -> bool:
     stored = machine.status.spec_check
     if stored is None or stored.digest != result.digest:
         return result.digest == machine.digest
-    if result.reason is None:
-        return stored.reason is None
-    same = (stored.reason, stored.checked_at) == (result.reason, result.checked_at)
-    return not same and stored.reason != reasons.DRY_RUN_PASSED
+    is_short_check = result.reason is None
+    if is_short_check:
+        return stored.reason is None  # status stores no short check; it counts until a full result is stored
+    is_stored = (stored.reason, stored.checked_at) == (result.reason, result.checked_at)
+    # A stored pass is final for this spec.
+    return not is_stored and stored.reason != reasons.DRY_RUN_PASSED
 
 
 def blocks_creation(check: SpecCheck | None) -> bool:
@@ -224,23 +230,28 @@ def blocks_creation(check: SpecCheck | None) -> bool:
 
 
 def next_check(obs: Observation, check: SpecCheck | None, now: datetime) -> datetime | None:
-    """Return when the spec needs a dry run; None if only an edit makes one necessary."""
+    """Return when the spec needs a dry run; None if it needs none, or cannot have one now.
+
+    An unchecked spec needs one at once. A dry run that has not passed is repeated with a back-off.
+    """
     machine = obs.machine
     if check is None or obs.spec_check is None or machine.spec is None or machine.metadata.deleting:
         return None
-    if check.reason is None:
-        # Until status has a new Machine, a quota would count it twice.
+    is_unchecked = check.reason is None
+    if is_unchecked:
+        # A quota counts an existing Machine and its dry run. `_counts_twice` ignores that error only once
+        # status records the Machine.
         status_lacks_machine = isinstance(obs.capi_machine, Present) and machine.status.phase is None
         return None if status_lacks_machine else now
     if check.checked_at is None:
-        return None
+        return None  # the dry run has passed: only a failure records its time
     accepted = condition(machine.status.conditions, reasons.SPEC_ACCEPTED)
     references = condition(machine.status.conditions, reasons.REFERENCES_VALID)
     valid_since = (
         references.last_transition_time if references is not None and references.status == "True" else None
     )
     if valid_since is not None and check.checked_at < valid_since <= now:
-        return now  # a missing CRD has arrived since
+        return now  # ReferencesValid became True after the dry run, as when a missing CRD is installed
     failing_since = accepted.last_transition_time if accepted is not None else None
     return recheck_at(failing_since or check.checked_at, check.checked_at)
 

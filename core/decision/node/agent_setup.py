@@ -26,9 +26,12 @@ from fivespot.core.protocol.node_metadata import is_labelled
 def set_up_agent(context: ReconcileContext, node: NodeView) -> tuple[Action, ...]:
     """Return the next change to the ConfigMap or the Node; none if both match the spec.
 
-    The label is set after the ConfigMap, so that a new agent finds its configuration. It is also removed
-    after the ConfigMap, because it shows that there is something to remove. The annotation goes with the
-    label, to save a request, but it does not wait for a ConfigMap that fails: its agent needs none.
+    The Node has the label that starts the agent, and an annotation with a copy of the configuration. One
+    request writes both, after the ConfigMap is right. So a new agent finds its ConfigMap, and during a
+    removal the label shows that a ConfigMap may be left.
+
+    If the ConfigMap cannot be read or written, the label stays as it is. The annotation is still written,
+    because an agent that reads the annotation needs no ConfigMap.
     """
     spec = context.machine.spec
     config_map = context.obs.agent_config
@@ -66,7 +69,7 @@ def _config_map_steps(
     if (
         existing is not None
         and (existing.text, existing.node_uid) == (text, node.uid)
-        and existing.owner_first in {None, owner_first}
+        and existing.owner_first in {None, owner_first}  # None: that key was not read
     ):
         return ()
     return (WriteAgentConfig(node=node.name, node_uid=node.uid, text=text, owner_first=owner_first),)

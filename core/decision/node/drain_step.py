@@ -60,13 +60,13 @@ def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) ->
     """
     obs = context.obs
     now = context.removal_time
-    is_held = outlasts_deadlines(context, shutdown)
+    goes_on_after_timeout = outlasts_deadlines(context, shutdown)
     pods: tuple[PodView, ...] = value_of(obs.pods) or ()
     drain = drain_of(
         node,
         pods,
         obs.blocked,
-        deadline=None if is_held else shutdown.drain_deadline,
+        deadline=None if goes_on_after_timeout else shutdown.drain_deadline,
         now=now,
         known_blocked=shutdown.blocked_by,
         returning=obs.returning,
@@ -87,7 +87,7 @@ def drain_step(context: ReconcileContext, shutdown: Shutdown, node: NodeView) ->
         return DrainStep(DrainState.EMPTY, shutdown, drain)
     if shutdown.drain_deadline is None or now < shutdown.drain_deadline:
         return DrainStep(DrainState.DRAINING, shutdown, drain)
-    return DrainStep(DrainState.HELD if is_held else DrainState.TIMED_OUT, shutdown, drain)
+    return DrainStep(DrainState.HELD if goes_on_after_timeout else DrainState.TIMED_OUT, shutdown, drain)
 
 
 def with_volumes(context: ReconcileContext, drain: Drain, node: NodeView) -> Drain | None:
@@ -103,7 +103,9 @@ def with_volumes(context: ReconcileContext, drain: Drain, node: NodeView) -> Dra
         return drain
     if isinstance(obs.volumes, Present):
         return attrs.evolve(drain, volumes=obs.volumes.value)
-    return None if obs.volumes is None else drain
+    if obs.volumes is None:
+        return None  # not read yet
+    return drain  # the read has failed, so the Node's own list counts
 
 
 def evictions(context: ReconcileContext, drain: Drain, node: NodeView) -> list[EvictPod]:
@@ -133,7 +135,7 @@ def evict(context: ReconcileContext, step: DrainStep, node: NodeView, before_evi
     """
     drain = step.drain
     volumes = context.obs.volumes
-    held = step.state is DrainState.HELD
+    has_timed_out = step.state is DrainState.HELD
     message = messages.draining(
         node.name,
         step.left,
@@ -146,14 +148,14 @@ def evict(context: ReconcileContext, step: DrainStep, node: NodeView, before_evi
     return leaving(
         context,
         step.shutdown,
-        reasons.NODE_DRAIN_TIMED_OUT if held else reasons.NODE_DRAINING,
+        reasons.NODE_DRAIN_TIMED_OUT if has_timed_out else reasons.NODE_DRAINING,
         message,
         required(*cordon(context, node)),
         before_evictions,
         best_effort(*evictions(context, drain, node)),
         wakes=(step.shutdown.drain_deadline, forced_end(context, step.shutdown), read_volumes_at),
         events=_blocked_events(context, drain),
-        remedy=messages.HELD_AFTER_TIMEOUT if held else "",
+        remedy=messages.HELD_AFTER_TIMEOUT if has_timed_out else "",
     )
 
 

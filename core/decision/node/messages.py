@@ -135,6 +135,7 @@ def agent_ignores(node: str, feature: AgentFeature) -> str:
     trigger.
     """
     too_old = f"too old for {feature.path} and needs an upgrade"
+    # A trigger with an annotation reaches the agent on the Node, so a file of its own cannot be the cause.
     if not isinstance(feature, Trigger) or feature.annotation:
         return f"the node agent on Node {node} is {too_old}"
     return (
@@ -173,9 +174,10 @@ def _effect_of_missing_agent(spec: ScheduledMachineSpec, *, lent: bool) -> str:
 
 
 def _silent_agent_advice(spec: ScheduledMachineSpec) -> str:
-    """Return the advice for an agent without a heartbeat: check its DaemonSet's pods, and perhaps its age.
+    """Return the advice for an agent without a heartbeat: check its DaemonSet's pods, and perhaps upgrade.
 
-    An older agent reports only if it has a program to match, and only during a loan.
+    An agent of an older release reports only during a loan, and only if it has a program to match. So it may
+    be silent if the spec has `awayFor`, or has triggers but no programs.
     """
     if spec.reclaim is not None and spec.reclaim.away_for is not None:
         return f"an agent that is too old for spec.reclaim.awayFor does not report; {_AGENT_PODS}"
@@ -196,9 +198,9 @@ NODE_EMPTY: Final = "its Node is drained"
 
 
 def cordon_stays(machine: str) -> str:
-    """Return a sentence to append for a closed Node with our cordon: that cordon will not last.
+    """Return a warning to append for a closed Node: our cordon stays only until the next loan.
 
-    An administrator might otherwise rely on it during repairs.
+    An administrator might otherwise rely on that cordon during repairs.
     """
     return f". 5-Spot has cordoned the Node, and lifts that when it is wanted again{_for_repairs(machine)}"
 

@@ -54,7 +54,10 @@ class Sources:
 
 
 def conditions_of(sources: Sources, phase: str | None) -> tuple[tuple[Condition, ...], tuple[Event, ...]]:
-    """Return the new conditions and their Events. Conditions that others set stay, if there is room."""
+    """Return the new conditions and their Events.
+
+    The conditions of other programs stay, as far as the limit on the number of conditions allows.
+    """
     context = sources.context
     stored = context.status.conditions
     by_type = {entry.type: entry for entry in stored}
@@ -86,7 +89,8 @@ def _is_problem(state: ConditionState) -> bool:
 def _drop_excess_of_others(by_type: dict[str, Condition]) -> None:
     """Remove conditions that other programs have set, until the rest fits into a status.
 
-    The server refuses a status with too many conditions, and without a stored status no removal begins.
+    The API server refuses a status with too many conditions. The host could then not be given back, because
+    a removal begins only after status has recorded it.
     """
     excess = max(0, len(by_type) - MOST_CONDITIONS)
     foreign_types = [of_type for of_type in by_type if of_type not in reasons.CONDITION_TYPES]
@@ -167,8 +171,9 @@ def _resolved(sources: Sources) -> ConditionState | None:
     one stays while an answer is only briefly stale.
     """
     context = sources.context
-    spot = sources.context.spot
-    is_briefly_stale = context.verdict.active is None and spot is context.status.spot_schedule
+    spot = context.spot  # the new `status.spotSchedule`
+    keeps_stored_answer = spot is context.status.spot_schedule
+    is_briefly_stale = context.verdict.active is None and keeps_stored_answer
     if spot.reason is None or is_briefly_stale:
         return None
     overdue = overdue_at(context.verdict)
@@ -209,23 +214,24 @@ def _child_reachable(sources: Sources) -> ConditionState | None:
     if (lost := context.obs.access_lost) is not None:
         return ConditionState("Unknown", lost.reason, lost.why)
     if sources.plan.nothing_exists:
-        # Report missing access before the next window.
+        # There is no Node to read. Report missing access now, so that it can be fixed before the next loan.
         fault = context.no_access if context.may_join and sources.findings.has_cluster else None
         return ConditionState("Unknown", fault.reason, fault.why) if fault else None
     for part in (context.node, context.obs.pods):
         if isinstance(part, Unknown) and part.reason in CHILD_OUT_OF_REACH:
             return ConditionState("Unknown", part.reason, part.why)
-    # Nodes were read, even if ours is not among them: the child cluster is reachable again.
     if isinstance(context.node, Absent):
+        # The Nodes were read, although ours is missing. Set a stored condition to True, but add no new one.
         stored = condition(context.status.conditions, reasons.CHILD_CLUSTER_REACHABLE)
         return _CHILD_REACHABLE if stored else None
     return _CHILD_REACHABLE if isinstance(context.node, Present) else None
 
 
 def _reclaim_honoured(sources: Sources) -> ConditionState | None:
-    """Report a reclaim request that the machine ignores. It counts once the user enables reclaim.
+    """Return a False condition if the Node has a reclaim request, but the spec does not enable reclaim.
 
-    Leave it on the Node: an agent that still sees the program would write it again and again.
+    The request takes effect once the user enables reclaim. The controller leaves it on the Node, because an
+    agent that still sees the program would write it again and again.
     """
     request = sources.context.request
     machine = sources.context.machine
@@ -264,7 +270,8 @@ def _status_stored(sources: Sources) -> ConditionState | None:
 def _override_valid(sources: Sources) -> ConditionState | None:
     """Return the condition OverrideValid for an override that is invalid or has not ended; else None.
 
-    The stored condition lets us notice the removal of an override, even of one that does not decide.
+    A valid override gets the condition even while a stronger rule decides, so that `_override_events` can
+    notice when the override is removed.
     """
     override = sources.context.facts.override
     if isinstance(override, InvalidSpec):

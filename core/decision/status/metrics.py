@@ -87,7 +87,7 @@ def reclaim_times(decision: Decision, now: datetime) -> ReclaimTimes | None:
         return None
     if record is None or not in_progress(record) or record.observed_at is None:
         return None
-    # The Node is deleted together with the Machine only if it has no pod.
+    # A deletion of the Node also proves the drain: a plan deletes it with the Machine only if it has no pod.
     deletes_node = any(isinstance(each, DeleteNode) for each in actions)
     drained = record.pods_deleted_at is not None or returns_node or deletes_node
     since = record.received_at or record.observed_at

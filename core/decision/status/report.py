@@ -111,6 +111,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
     if throttled_until is not None:
         status = stored
         has_changed = False
+    # `status.record`, the history of the loans, is only updated together with another change.
     if has_changed and context.obs.keeps_record:
         status = attrs.evolve(status, record=next_record(context, status))
     return Report(
@@ -133,7 +134,7 @@ def _status_message(context: ReconcileContext, plan: Plan, findings: Findings) -
     """Return the new `status.message`. The stored one stays if the plan has nothing to say."""
     if not plan.message:
         return plan.remedy or context.status.message
-    # An override `off` needs no mention: the message of a removal contains it already.
+    # Name an override `on` at the end. The message of a removal names an override `off` already.
     ending = f"; {context.target.why}" if context.target.is_override_on else plan.remedy
     message = f"{plan.message}{ending}"
     if plan.nothing_exists and findings.host_reset is not None:
@@ -152,6 +153,7 @@ def _overlay_failure(context: ReconcileContext, plan: Plan, failure: Failure) ->
     message = messages.step_failed(failure.step, failure.message)
     if failure.reason in _PERMANENT_FAILURES or context.now >= error_at:
         return attrs.evolve(plan, state=Existence.FAILING, reason=reason, message=message), None
+    # Before `error_at`, only a name conflict shows in the reason and the message.
     if failure.reason == reasons.NAME_CONFLICT:
         return attrs.evolve(plan, reason=reason, message=message), error_at
     return plan, error_at
@@ -172,9 +174,10 @@ def _failure_reason(failure: Failure) -> str:
 
 
 def _node_ready(context: ReconcileContext, plan: Plan) -> bool:
-    """Whether the Node is Ready. If it cannot be read and the plan keeps the phase, status decides."""
+    """Whether the Node is Ready; as stored, if the Node is unreadable and the plan keeps the phase."""
     node = value_of(context.node)
-    if plan.state is None and isinstance(context.node, Unknown):
+    keeps_phase = plan.state is None
+    if keeps_phase and isinstance(context.node, Unknown):
         return bool(context.status.ready)
     return node is not None and node.ready
 
@@ -190,14 +193,15 @@ def _join_history(
     failed_joins = stored.failed_joins
     if loan_began is None:
         return stored.last_join, failed_joins
-    # A Node that is open at first sight counts as lent, also if it is only drained.
+    # A Node that is found open gets a `loan_began` even if it is unwanted, and only drained. That is no join.
     is_new_loan = loan_began != stored.last_scheduled_time and context.target.up
     if is_new_loan:
         failed_joins = (failed_joins or 0) + 1
     if not ready or not failed_joins:
         return stored.last_join, failed_joins
-    # An adopted machine joined long ago, not now.
-    if loan_began <= context.now <= later(loan_began, context.policy.provisioning_timeout):
+    # The Node is Ready, so the count is reset. An older loan, as of an adopted machine, has joined long ago.
+    has_just_joined = loan_began <= context.now <= later(loan_began, context.policy.provisioning_timeout)
+    if has_just_joined:
         return LastJoin(started_at=loan_began, joined_at=context.now), None
     return stored.last_join, None
 
@@ -210,7 +214,11 @@ def _applied_taints(plan: Plan, stored: ScheduledMachineStatus) -> tuple[Taint, 
 
 
 def _next_changes(context: ReconcileContext) -> _NextChanges:
-    """Return the announced times for status. The provider's stay as stored while it cannot be read."""
+    """Return `nextTransition`, `nextActivation` and `nextCleanup` for status.
+
+    The first is the machine's next join or removal. The other two are the next start and end that the
+    provider announces; they stay as stored while the provider cannot be read.
+    """
     verdict = context.verdict
     target = context.target
     activation = verdicts.announced_start(verdict, context.status)
@@ -231,10 +239,10 @@ def _next_changes(context: ReconcileContext) -> _NextChanges:
 def _next_loan(
     context: ReconcileContext, at: datetime | None, changes_at: datetime | None
 ) -> datetime | None:
-    """Return when a loan that is announced for `at` can begin, given the owner's keep; None if unknown.
+    """Return when the next loan can begin, given the owner's keep; None if unknown.
 
-    After a keep, a loan needs an active schedule or an override `on`. `changes_at` is the schedule's next
-    change.
+    `at` is when it would begin without a keep. `changes_at` is the schedule's next change. When the keep
+    ends, the host is lent only if the schedule is active, or an override `on` applies.
     """
     kept_until = context.facts.need.host.kept_until
     if kept_until is None:

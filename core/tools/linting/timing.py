@@ -14,9 +14,9 @@ from fivespot.core.tools.simulation.schedules import ProviderKey, Providers
 def timing_pitfalls(
     fleet: Fleet, providers: Providers, at: datetime | None
 ) -> Iterator[tuple[Machine, str, str, str]]:
-    """Yield machine, field, value and advice for each `notice` or `rejoin` that its schedule defeats.
+    """Yield machine, field, value and advice for each `notice` or `rejoin` that its provider defeats.
 
-    The lengths of the windows after `at` are checked; without `at`, they are not.
+    The windows and gaps are measured from `at` on. If `at` is None, their lengths are not checked.
     """
 
     @functools.cache
@@ -30,7 +30,7 @@ def timing_pitfalls(
         lengths = []
         for period in periods(providers, key, at):
             lengths.append(period.length if period.active is active else timedelta())
-            # Only for a schedule does an open period last for ever. A person or a query may end the others.
+            # Without a schedule, a person or a query may end an open period, and a longer one may follow.
             if lengths[-1] >= needed or (period.end is None and providers[key].schedule is None):
                 return None
         return max(lengths, default=None)
@@ -43,12 +43,14 @@ def timing_pitfalls(
             continue
         name = spec.schedule.label
         if spec.notice is not None:
-            if key[0] == PROMETHEUS.name:
+            provider_kind, _, _ = key
+            longer_than_notice = timedelta(seconds=spec.notice.seconds + 1)
+            if provider_kind == PROMETHEUS.name:
                 text = (
                     f"{name} announces no end, so the Node gets neither label nor taint; remove spec.notice"
                 )
                 yield machine, "spec.notice", spec.notice.text, text
-            elif window := longest_if_too_short(key, timedelta(seconds=spec.notice.seconds + 1), active=True):
+            elif window := longest_if_too_short(key, longer_than_notice, active=True):
                 text = (
                     f"no window of {name} is longer, so the Node is always tainted and gets no pods; "
                     f"shorten spec.notice to less than {window // timedelta(minutes=1)}m"

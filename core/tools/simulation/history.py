@@ -226,9 +226,10 @@ class History:
         """Record a provider's new answer, and reuse the machine's earlier reaction to it if possible.
 
         An episode is all phase changes from one answer to the next. Once the machine has reacted twice in the
-        same way to this change of answer, that episode is copied: no decision depends on the answers before
-        an announced one. Return the in-memory cluster at the end of the copied episode, or None if the
-        episode has to be simulated.
+        same way to this change of answer, that episode is copied instead of simulated. That is safe, because
+        the reaction to an announced answer does not depend on earlier answers.
+
+        Return the in-memory cluster at the end of the copied episode, or None if it has to be simulated.
 
         Args:
             now: the instant of the answer.
@@ -249,7 +250,7 @@ class History:
         if reaction.episode:
             last_change_after, _ = reaction.episode[-1]
             if next_answer_at - now <= last_change_after:
-                return None
+                return None  # the next answer would interrupt the copied episode
         self._copied_reaction = reaction
         self._steps = list(reaction.episode)
         return reaction.fake
@@ -270,7 +271,7 @@ class History:
             return
         if not settled:
             self._reactions.pop(self.turn, None)
-        elif reaction is not None and reaction.episode is episode:
+        elif reaction is not None and reaction.episode is episode:  # the same reaction as last time
             reaction.fake = fake
             reaction.repeated = True
         else:

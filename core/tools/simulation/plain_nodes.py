@@ -52,6 +52,7 @@ def lasting_conditions(machine: MachineView) -> tuple[Condition, ...]:
         reason = reason_of(machine.status, condition_type)
         if reason not in lasting_reasons:
             continue
+        # An agent that cannot report matters only while the machine waits for the owner to be away.
         if condition_type != reasons.AGENT_READY or awaits_absence(machine):
             conditions.append(Condition(type=condition_type, status="False", reason=reason))
     return tuple(conditions)
@@ -60,7 +61,7 @@ def lasting_conditions(machine: MachineView) -> tuple[Condition, ...]:
 def awaits_absence(machine: MachineView) -> bool:
     """Whether the machine has `awayFor`, and its stored status waits for the owner to be away.
 
-    The owner is then present, or was at the last reclaim.
+    Status does so with the reason WAITING_FOR_OWNER, or with a hold that the owner's absence ends.
     """
     if machine.intent.away_for is None:
         return False
@@ -101,11 +102,13 @@ def with_answer(machine: MachineView, node: NodeView | None, now: datetime) -> N
 def _kept_until(machine: MachineView) -> datetime | None:
     """Return the end of the owner's `5spot-agent request --until`; None without such a request.
 
-    If a hold shows such a request but not its end, the latest possible end is assumed.
+    If status has a hold from such a request, but no `keptUntil`, assume the longest keep that is allowed.
     """
     hold = reclaimed(machine)
-    latest = later(hold.since, LONGEST_KEEP) if hold and ends_of_hold(machine, hold.reason).keeping else None
-    return stored_kept_until(machine) or latest
+    latest_end = None
+    if hold and ends_of_hold(machine, hold.reason).keeping:
+        latest_end = later(hold.since, LONGEST_KEEP)
+    return stored_kept_until(machine) or latest_end
 
 
 def by_node(machines: Iterable[Machine]) -> list[list[Machine]]:
@@ -114,7 +117,7 @@ def by_node(machines: Iterable[Machine]) -> list[list[Machine]]:
     The first machine of each group gets the Node, and the others are refused.
     """
     plain = (it for it in machines if it.view.intent.node_name)
-    # An invalid spec has no host.
+    # A machine with an invalid spec has no `host`, so it gets a group of its own.
     found = grouped(plain, lambda it: it.host_key if it.view.host else it.key)
     return [sorted(sharing, key=_claim_order) for sharing in found.values()]
 

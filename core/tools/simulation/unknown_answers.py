@@ -82,8 +82,9 @@ def _warnings(
 ) -> Iterator[tuple[ProviderKey, str]]:
     """Yield the key and a warning for each needed provider whose answer a simulation lacks.
 
-    It is missing, is neither computable nor `scripted`, has faulty nesting, or stops answering by the instant
-    `through`. `counts` has the number of machines of each provider; if it is empty, all providers are needed.
+    Such a provider is missing, is neither computable nor `scripted`, has faulty nesting, or stops answering
+    by the instant `through`. `counts` has the number of machines of each provider; if it is empty, all
+    providers are needed.
     """
     roots = set(counts or providers)
     abstentions = _abstention_times(providers)
@@ -101,7 +102,8 @@ def _warnings(
             yield key, f"{label} never has an answer{_needed_by_clause(counts[key], ())}: {fault}"
         elif key in abstentions and abstentions[key] <= through:
             without_fallback = [each for each in composites if not _is_first_of(providers[each])]
-            if counts[key] or without_fallback or not composites:
+            is_used_only_with_fallback = bool(composites) and not without_fallback and not counts[key]
+            if not is_used_only_with_fallback:
                 since = format_instant(abstentions[key])
                 needed_by = _needed_by_clause(counts[key], without_fallback)
                 remedy = "use `then: Abstain` only in firstOf, before a schedule that always answers"
@@ -148,14 +150,16 @@ def _not_computed_warning(provider: SimulatedProvider) -> str:
 
 
 def _abstention_times(providers: Providers) -> dict[ProviderKey, datetime]:
-    """Return the instant from which each abstaining provider abstains. `firstOf` does if all members do.
+    """Return the instant from which a provider abstains, for each provider that ever does.
 
-    To abstain is to give no answer, as a manual schedule with `then: Abstain` does after its `until`.
+    To abstain is to give no answer, as a manual schedule with `then: Abstain` does after its `until`. A
+    composite with `firstOf` abstains once all its members do.
     """
     abstains_from: dict[ProviderKey, datetime] = {}
     for key in providers.members_first():
         logic = providers[key].logic
         members = providers[key].member_keys
+        # `then` is None for `then: Abstain`.
         if isinstance(logic, Manual) and logic.until is not None and logic.then is None:
             abstains_from[key] = logic.until
         elif _is_first_of(providers[key]) and all(member in abstains_from for member in members):

@@ -109,9 +109,10 @@ def of_run(fleet: Fleet, run: Run) -> Overview:
 
 
 def _reported_causes(fleet: Fleet) -> Iterator[tuple[str, tuple[str | None, ...]]]:
-    """Yield the key and the reported cause of each machine that is paused, or not simply lent or not lent.
+    """Yield the key of each machine that is paused or not at rest, with the cause that its status reports.
 
-    Machines with equal causes may share a row of the timeline.
+    A machine is at rest if it is simply lent, or simply not lent. A cause is the phase, the reason, what
+    pauses the machine, and a text. Machines with equal causes may share a row of the timeline.
     """
     waiting = (
         each

@@ -16,7 +16,8 @@ Explained: TypeAlias = Mapping[str, Explanation]
 def leaving(old: Explained, new: Explained) -> dict[str, str]:
     """Return the machines that leave at once after the change, each with the reason.
 
-    A manifest whose provider has no answer may be lent now, so it is listed with `if it is lent`.
+    A machine without a status, whose provider had no answer before the change, may be lent now. So its reason
+    begins with `if it is lent`.
     """
     reasons = {}
     for key, was in old.items():

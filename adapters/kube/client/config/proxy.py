@@ -19,7 +19,10 @@ def host_and_port(url: str) -> tuple[str, int]:
 
 
 def is_url(text: str, *schemes: str) -> bool:
-    """Return whether a text is a URL with a host and one of the schemes."""
+    """Return whether a text is a URL with a host and one of the schemes.
+
+    It must have no blank, no backslash, and no control character below the blank.
+    """
     try:
         return (
             urlsplit(text).scheme in schemes and all(host_and_port(text)) and not re.search(r"[\0- \\]", text)
@@ -80,6 +83,10 @@ def _matches(entry: str, host: str, port: int) -> bool:
 
 
 def _is_in_domain(host: str, pattern: str) -> bool:
-    """`.example.com` and `*.example.com` cover only the subdomains; `example.com` also itself."""
+    """Whether a domain `pattern` of NO_PROXY covers `host`.
+
+    `example.com` covers that host and its subdomains. `.example.com` and `*.example.com` cover only the
+    subdomains.
+    """
     domain = pattern.removeprefix("*") if pattern.startswith("*.") else pattern
     return bool(domain) and (host == domain or host.endswith(f".{domain.removeprefix('.')}"))

@@ -88,14 +88,15 @@ class ManagementWrites:
             body = await self.client.get(resource, namespace, action.name)
             self._require_ours(machine, action, body)
             self._feed(stream, body)
-            # It is being deleted, or was created from another spec: the next reconcile replaces it.
-            origin = decode_metadata(body.get("metadata")).annotations
-            if is_deleting(body) or drift(machine.made_of, origin):
+            annotations = decode_metadata(body.get("metadata")).annotations
+            # The next reconcile replaces an object that is being deleted, or was created from another spec.
+            if is_deleting(body) or drift(machine.made_of, annotations):
                 raise Conflict(
                     error.request, status=error.status, reason=error.reason, message=error.message
                 ) from error
         except Conflict as error:
-            # A create has no precondition. The server was updating a ResourceQuota, and created nothing.
+            # A create has no precondition, so this conflict comes from the server's update of a
+            # ResourceQuota. The server has created nothing.
             raise StepFailed(action, error.reason, str(error)) from error
 
     def _require_ours(self, machine: MachineView, action: act.Create, body: Object) -> None:
@@ -143,16 +144,17 @@ class ManagementWrites:
             body = await disown(self.client, resource, namespace, target.name, machine.metadata.uid)
             self._feed(role_stream(machine, action.role), body)
             return
-        elif await self._is_going(machine):
-            # `--cascade=orphan` removed the owner. With it, the garbage collector would delete the object.
+        elif await self._has_deletion_just_begun(machine):
+            # A deletion with `--cascade=orphan` may have removed our owner reference. If we added it again,
+            # the garbage collector would delete the object.
             return
         else:
-            # A merge patch replaces the whole list, and the cache lacks some fields of the other owners.
             role = action.role
+            # Read live: a merge patch replaces all owner references, and the cache lacks some fields.
             found = await self.client.get(resource, namespace, target.name)
             meta |= {
                 "resourceVersion": action.resource_version,
-                "ownerReferences": _adopted(found, machine, role),
+                "ownerReferences": _owners_with_machine(found, machine, role),
             }
         self._feed(
             role_stream(machine, role), await self.client.merge_patch(resource, namespace, target.name, patch)
@@ -195,7 +197,7 @@ class ManagementWrites:
         group, _, version = target.api_version.partition("/")
         return await self.client.resolve(group, target.kind, version or None)
 
-    async def _is_going(self, machine: MachineView) -> bool:
+    async def _has_deletion_just_begun(self, machine: MachineView) -> bool:
         """Return whether the machine's deletion has begun since it was observed.
 
         Read it live, because the watch may be late, and update the cache.
@@ -211,7 +213,7 @@ class ManagementWrites:
             self.watches.feed(stream, body)
 
 
-def _adopted(body: Object, machine: MachineView, role: act.Role) -> list[dict[str, Any]]:
+def _owners_with_machine(body: Object, machine: MachineView, role: act.Role) -> list[dict[str, Any]]:
     """Return the owner references of an object, with one for the machine.
 
     If an owner has the machine's kind and name already, as after a restore, only its uid is corrected.
@@ -220,7 +222,8 @@ def _adopted(body: Object, machine: MachineView, role: act.Role) -> list[dict[st
     owners = (body.get("metadata") or {}).get("ownerReferences") or []
     mine = [(owner.get("kind"), owner.get("name")) == (ours["kind"], ours["name"]) for owner in owners]
     if not any(mine):
-        # Cluster API gives an orphan to its Cluster. Then it would survive a foreground deletion (ADR/0037).
+        # Cluster API makes the Cluster the owner of an orphan. Drop that reference: with a second owner, the
+        # object would survive a foreground deletion of the ScheduledMachine (ADR/0037).
         return [*(owner for owner in owners if owner.get("kind") != "Cluster"), ours]
     return [{**owner, "uid": ours["uid"]} if own else owner for owner, own in zip(owners, mine, strict=True)]
 

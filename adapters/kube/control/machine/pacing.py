@@ -38,15 +38,17 @@ class Pacing:
         return found
 
     def failure(self, machine: str, *, urgent: bool) -> StepFailed | None:
-        """Return the failure to report because a machine's writes to its Node are undone; else None.
+        """Return the failure to report if another program keeps undoing the writes to a machine's Node.
 
-        Also set a timer that enqueues the machine when that report expires.
+        `urgent` selects the writes for a reclaim or the kill switch. A timer enqueues the machine when the
+        failure expires.
         """
-        found = self._writes.get(machine)
-        if found is None or (report := found.report(self.now(), urgent=urgent)) is None:
+        history = self._writes.get(machine)
+        if history is None or (report := history.report(self.now(), urgent=urgent)) is None:
             return None
-        self.wake(machine, report[1])
-        return report[0]
+        failure, expires_at = report
+        self.wake(machine, expires_at)
+        return failure
 
     def wake(self, machine: str, at: float) -> None:
         """Enqueue a machine at the monotonic time `at`, when a delayed write to its Node may be due.

@@ -43,7 +43,8 @@ class OtherInstallations:
         self._namespace = namespace
         self._name = name
         self._poll_seconds = timing.renew_deadline / 2
-        # Longer than a standby of the other installation needs to take over. Random, so that the two differ.
+        # Longer than a standby of the other installation needs to take over its Lease. Random, so that two
+        # installations that wait for each other do not stop waiting at the same time.
         self._stale_after = timing.lease_duration * (2 + Random().random())  # noqa: S311 - jitter, not a secret
         self._version_seen_since: dict[str, tuple[str, float]] = {}
         self._last_warned_about = ""
@@ -51,7 +52,8 @@ class OtherInstallations:
     async def stand_by(self) -> None:
         """Wait until no other installation of 5-Spot leads, and warn about one that does.
 
-        Each has its Lease in its own namespace, but two leaders would rewrite each other's statuses.
+        The leader election does not prevent that, because each installation has a Lease in its own namespace.
+        Two leaders would rewrite each other's statuses.
         """
         while True:
             try:

@@ -42,12 +42,12 @@ def urgent(context: CapiContext, shutdown: Shutdown) -> Plan:
     node = value_of(context.node)
     if record is not None and reclaims.in_progress(record) and not context.machine.intent.kill_switch:
         return _stop_pods_then_delete(context, shutdown, record)
-    # Cluster API does nothing during a pause, and drains a Machine that was deleted without our annotations.
-    # While it waits for volumes, only the end of the pods lets it go on.
-    cluster_api_drains = (
+    was_deleted_without_annotations = (
         capi is not None and capi.metadata.deleting and annotate(capi, *REMOVAL_ANNOTATIONS) is not None
     )
-    if node is not None and (context.paused_by or cluster_api_drains):
+    # Stop the pods ourselves if Cluster API will not stop the host soon. During a pause, it does nothing. If
+    # the Machine was deleted without our annotations, it drains, and waits for the volumes of running pods.
+    if node is not None and (context.paused_by or was_deleted_without_annotations):
         return _delete_at_once(context, shutdown, context.target.why, stop_pods=stop_work(context, node))
     return _delete_at_once(context, shutdown, context.target.why)
 
@@ -79,14 +79,16 @@ def _delete_at_once(
     stop_pods: Group | None = None,
     empty_node: NodeView | None = None,
 ) -> Plan:
-    """Return the plan that deletes the Machine at once. If it cannot be read, use its uid from status.
+    """Return the plan that deletes the Machine at once, without a drain.
 
     After that, the plan deletes `empty_node` if one is given, and otherwise performs `stop_pods`.
+    An unreadable Machine is deleted by its uid in status. Without that uid, only the pods are stopped.
     """
     after = best_effort(DeleteNode(node=empty_node.name, uid=empty_node.uid)) if empty_node else stop_pods
     if context.running is not None:
         return delete_machine(context, shutdown, context.running, why, "", after)
     if isinstance(context.capi, Present):
+        # The Machine is being deleted already.
         plan = wait_until_gone(context, shutdown)
         return attrs.evolve(
             plan, groups=groups_of(annotate_to_skip_drain(context, context.capi.value), after, *plan.groups)

@@ -16,7 +16,7 @@ from fivespot.core.decision.plan import Plan, best_effort, read_live_first
 
 
 def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
-    """Extend a plan by a cordon for each stray Node that it does not cordon or delete already.
+    """Add a cordon for each stray Node to a plan, unless the plan cordons or deletes that Node already.
 
     A stray Node names this machine, but is not the Node of its wanted, healthy Machine. A host whose kubelet
     was never uninstalled registers one at each boot, and it must take no pods.
@@ -33,9 +33,10 @@ def with_stray_nodes_cordoned(context: CapiContext, plan: Plan) -> Plan:
     if not cordons:
         return plan
     if isinstance(context.capi, Absent) and not context.machine_is_proven_gone:
+        # The cache may be stale, so read the Machine live before any cordon. The plan's own reads go first.
         return plan if plan.parts_to_read else read_live_first(Part.MACHINE)
     group = best_effort(*cordons)
-    # An urgent deletion does not wait for the child cluster.
+    # In an urgent removal the cordons come last, so that a slow child cluster cannot delay the deletion.
     groups = (*plan.groups, group) if context.target.manner is Manner.NOW else (group, *plan.groups)
     return attrs.evolve(plan, groups=groups)
 
@@ -50,9 +51,13 @@ def _is_stray(context: CapiContext, node: NodeView) -> bool:
     if capi is None:
         if isinstance(context.capi, Unknown) or context.cluster is None:
             return False
-        # A user may have taken over the Machine of a Node with a provider id, or the Node itself.
-        is_recorded = not is_lent(status) and status.node_ref is not None and status.node_ref.uid == node.uid
-        return not node.provider_id and not is_recorded
+        # A Node with a provider id may belong to a Machine that a user has taken over.
+        may_have_other_machine = bool(node.provider_id)
+        # If status still names the Node after the loan, a user may have taken over the Node itself.
+        outlasts_loan = (
+            not is_lent(status) and status.node_ref is not None and status.node_ref.uid == node.uid
+        )
+        return not may_have_other_machine and not outlasts_loan
     is_wanted_and_healthy = context.target.up and not capi.metadata.deleting and not failure_of(context, capi)
     is_node_of_machine = context.joined is not None and context.joined.uid == node.uid
     return not (is_wanted_and_healthy and is_node_of_machine)
