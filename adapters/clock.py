@@ -74,6 +74,7 @@ class ClockRollback:
         The caller then computes again what it has derived from earlier readings. A difference below MAX_SLEW
         is ignored.
         """
+        # The origin is the wall-clock time at which monotonic time was 0. It goes back with the wall clock.
         while True:
             if self._latest_origin is not None:
                 _, origin = self._now_and_origin()

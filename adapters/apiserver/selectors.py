@@ -23,6 +23,7 @@ def selector(kind: ApiKind, labels: str, fields: str) -> Selector:
     predicates = _label_predicates(labels)
     predicates += [_field_predicate(kind, term) for term in fields.split(",") if term]
     if kind is CORE_EVENT:
+        # The selector names the fields of a core/v1 Event, so convert the stored Event to that form first.
         return lambda item: all(predicate(core_event(item)) for predicate in predicates)
     return lambda item: all(predicate(item) for predicate in predicates)
 

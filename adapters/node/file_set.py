@@ -60,6 +60,7 @@ class FileSet:
             if path not in self._existing:
                 path.unlink(missing_ok=True)
                 continue
+            # `commit` moves the staged file into place. If that is still there, the old file is untouched.
             is_still_old = new is not None and staged_path(path).exists()
             if not is_still_old:
                 kept_path(path).replace(path)

@@ -31,13 +31,14 @@ def processor_times(patterns: str, mount: Path = MOUNT) -> dict[str, float]:
     group_patterns = [pattern for pattern in stripped if pattern]
     for pattern in group_patterns:
         times = _seconds_by_group(mount, pattern)
+        # In cgroup v1, the hierarchy `systemd` has every group, also those without a counter.
         if not times and _matching_groups(mount / "systemd", pattern):
             raise FivespotError(
                 f"the kernel counts no processor time for {pattern}; "
                 f"run `systemctl set-property {Path(pattern).name} CPUAccounting=yes`"
             )
         seconds |= times
-    # The group of a login or a container exists only while it is used.
+    # A missing group is no error if its parent exists: that of a login or a container exists only while used.
     if not seconds and not any(_has_counted_parent(mount, pattern) for pattern in group_patterns):
         raise FivespotError(
             f"there is no control group {patterns} in {mount}; correct --load-cgroups, "
@@ -48,6 +49,7 @@ def processor_times(patterns: str, mount: Path = MOUNT) -> dict[str, float]:
 
 
 def _has_counted_parent(mount: Path, pattern: str) -> bool:
+    """Whether the parent of the control groups in `pattern` exists, and has a counter of processor time."""
     parent = pattern.rpartition("/")[0]
     return bool(parent and _seconds_by_group(mount, parent))
 
@@ -75,7 +77,10 @@ def _read_counters(
 
 
 def _matching_groups(top: Path, pattern: str) -> list[Path]:
-    """Return the groups below `top` that match a glob pattern, except those of pods."""
+    """Return the control groups that match a glob pattern, as paths relative to `top`.
+
+    The groups of pods are left out, and so are paths with `..`, which could lead out of `top`.
+    """
     try:
         groups = [path.relative_to(top) for path in top.glob(pattern)]
     except (OSError, ValueError, LookupError):

@@ -235,8 +235,10 @@ def command(
             "--like takes the schedule and the version from its file; remove --timezone and --k0s-version"
         )
     if like is not None:
-        allows_both_ways = sheet is not None and cluster_name is None
-        for_nodes = None if allows_both_ways else sheet is None
+        # --nodes needs plain Nodes, and a sheet with --cluster needs Cluster API.
+        has_nodes_option = sheet is None
+        file_decides = not has_nodes_option and cluster_name is None
+        for_nodes = None if file_decides else has_nodes_option
         pattern, notes = file_pattern(like, allowed, for_nodes=for_nodes)
     else:
         pattern, notes = built_in_pattern(cluster_name, timezone, k0s_version)
@@ -259,7 +261,7 @@ def command(
         AWAY_FOR.field: away_for,
         KEEP_AWAKE.field: keep_awake or wake_up,
         WAKE_UP.field: wake_up,
-        # Beside busy pods, the owner would not get the load that counts.
+        # --on-load needs it: busy pods could keep the owner's programs from reaching that load.
         "ownerFirst": owner_first or bool(triggers[LOAD.key]),
     }
     if reclaim := _without_unset({**rejoin, **reclaim_options}):

@@ -61,7 +61,8 @@ class StatusScreen:
         text = Text("\n").join(as_text(overview, self._display_tz, self._scope, self._console.width))
         self._text = folded_text(text, terminal_width(self._console.file))
         change = next(overview.next_changes(), None)
-        # The earliest join of a machine that waits for its owner moves with the clock.
+        # If a machine waits for its owner, the time of the next change moves with the clock. Leave that time
+        # out of the comparison then, or each refresh would count as news.
         coming = (change.joins, change.machines) if change and overview.fleet.awaits_owners else change
         facts = (overview.totals, overview.attention, overview.unchecked, coming)
         if self._live is not None:

@@ -299,7 +299,7 @@ def _required_paths(path: str, schema: Schema) -> Iterator[str]:
 
 
 def _rule_text(rule: Rule | Bounds) -> str:
-    """Return the text of a rule for the API reference."""
+    """Return a rule in words: its own text for the API reference (`states`), or else its error's remedy."""
     return rule.states or rule.remedy.removeprefix("write ")
 
 
@@ -309,7 +309,9 @@ def _rule_phrases(node: Schema) -> list[str]:
     rules = [_rule_text(bounds) if bounds.pattern else _limit_phrase(node)]
     rules += [_rule_text(rule) for rule in bounds.rules if not rule.field]
     if _type_name(node) in ("duration", "instant"):
-        rules = [text for text in rules if text != rules[0]]  # the introduction has their grammar
+        # The page's introduction describes the format of these two types, so the row does not repeat it.
+        format_phrase = rules[0]
+        rules = [text for text in rules if text != format_phrase]
     rules += [f"no `{name}`" for name in bounds.forbidden]
     if node.item is not None and node.item.type is not Type.OBJECT:
         item_rules = _rule_phrases(node.item)

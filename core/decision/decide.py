@@ -100,10 +100,12 @@ def _skip_if_let_go(context: ReconcileContext) -> Decision | None:
 def _take_ownership(context: ReconcileContext) -> Decision | None:
     """Return a decision that only adds our finalizer and corrects owner references; None if not needed.
 
-    The garbage collector deletes an object whose owner's uid does not exist.
+    A wrong owner reference is urgent: the garbage collector deletes an object if no owner has that uid.
     """
     groups = _ownership_groups(context)
-    if not groups or context.obs.failure is not None:
+    # A write that keeps failing must not block the plan. So `_to_decision` retries it together with the plan.
+    last_reconcile_failed = context.obs.failure is not None
+    if not groups or last_reconcile_failed:
         return None
     return Decision(status=context.status, groups=groups)
 
@@ -123,9 +125,11 @@ def _restore_hold(context: ReconcileContext) -> Decision | None:
 def _remove_released_copy(context: ReconcileContext) -> Decision | None:
     """Return a decision that only removes the annotation of a released hold; None if not needed.
 
-    This comes before status changes. Otherwise the annotation would restore the hold.
+    The annotation is a copy of the hold. It is removed before the hold leaves status: `_restore_hold` would
+    otherwise bring the hold back.
     """
-    if not has_outdated_copy(context) or context.obs.failure is not None or _copy_must_wait(context):
+    last_reconcile_failed = context.obs.failure is not None
+    if not has_outdated_copy(context) or last_reconcile_failed or _copy_must_wait(context):
         return None
     return Decision(status=context.status, groups=(best_effort(*copy_hold(context)),))
 
@@ -146,7 +150,7 @@ def _with_named_pods_ended(context: ReconcileContext, plan: Plan) -> Plan:
 def _with_hold_copied(context: ReconcileContext, decision: Decision) -> Decision:
     """Extend a decision by the update of the hold's annotation, but only if it leaves status unchanged.
 
-    Both writes need the same resourceVersion, so one of them would conflict.
+    The annotation and the status would be written with the same resourceVersion, so one write would conflict.
     """
     copy_actions = copy_hold(context)
     if not copy_actions or _copy_must_wait(context) or decision.status != context.status:
@@ -155,13 +159,15 @@ def _with_hold_copied(context: ReconcileContext, decision: Decision) -> Decision
 
 
 def _copy_must_wait(context: ReconcileContext) -> bool:
-    """Whether to postpone work on the hold's annotation.
+    """Whether to postpone writing, removing or restoring from the annotation that has a copy of the hold.
 
-    It waits while the ScheduledMachine is being deleted, and until an urgent removal has freed the host.
+    These steps wait while the ScheduledMachine is being deleted, and until an urgent removal has freed the
+    host.
     """
     if context.machine.metadata.deleting:
         return True
-    return context.may_keep_host and context.target.manner is Manner.NOW
+    may_still_be_lent = context.may_keep_host
+    return may_still_be_lent and context.target.manner is Manner.NOW
 
 
 def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decision:
@@ -178,11 +184,14 @@ def _to_decision(way: Way[Any], context: ReconcileContext, plan: Plan) -> Decisi
     needs_last_status = is_about_to_vanish and _last_status_matters(context, reported)
     skips_write = is_about_to_vanish and not needs_last_status
     status = context.status if skips_write else reported.status
-    # If the last reconcile failed, `_take_ownership` has let the plan pass: retry both.
+    # After a failed reconcile, `_take_ownership` returns no decision. So its actions go before the plan's.
     ownership_retries = _ownership_groups(context) if context.obs.failure is not None else ()
+    stores_status_first = needs_last_status or _must_store_status_first(
+        context, plan, status, reported.events
+    )
     return Decision(
         status=status,
-        intent=needs_last_status or _must_store_status_first(context, plan, status, reported.events),
+        intent=stores_status_first,
         groups=ownership_retries + plan.groups,
         events=() if skips_write else reported.events,
         wake_at=_next_wake(context, plan, (*reported.wakes, findings.check_at)),
@@ -202,15 +211,21 @@ def _last_status_matters(context: ReconcileContext, reported: Report) -> bool:
 def _must_store_status_first(
     context: ReconcileContext, plan: Plan, status: ScheduledMachineStatus, events: tuple[Event, ...]
 ) -> bool:
-    """Whether the new status must be stored before the plan's actions; see `Decision.intent`."""
-    if not plan.groups or context.obs.failure is not None:
+    """Whether the new status must be stored before the plan's actions.
+
+    It must if a controller that takes over after a crash needs it, or if it comes with a warning that users
+    must not miss. The result is also True without actions, and after a failed reconcile. Any other status
+    only reports, and must not delay the actions.
+    """
+    last_reconcile_failed = context.obs.failure is not None
+    if not plan.groups or last_reconcile_failed:
         return True
     if context.machine.intent.kill_switch:
-        # A controller that takes over reads the kill switch again, and emits its Event. A taint that is set
-        # again leaves no trace.
+        # The actions wait only for facts that a crash would lose. The next controller can see the kill switch
+        # in the spec, and emit its Event. It cannot see that our taint was removed, once that is set again.
         restores_taint = any(event.reason == CLOSED_TAINT_REMOVED for event in events)
         return restores_taint or _UNRECOVERABLE_FIELDS(context.status) != _UNRECOVERABLE_FIELDS(status)
-    # The report of a late removal must not delay it further.
+    # LENT_TOO_LONG is exempt: the removal is late already, and must not also wait for this warning.
     if any(event.severity is EventType.WARNING and event.reason != LENT_TOO_LONG for event in events):
         return True
     does_more_than_upkeep = any(not isinstance(action, UPKEEP) for action in actions_in(plan.groups))
@@ -245,10 +260,13 @@ def _next_wake(
     """
     override = context.facts.override
     host = context.facts.need.host
+    # Pods that return after each eviction are evicted again at `evicted_at`. That time moves with any change
+    # of the wall clock.
+    next_evictions = [later(pods.evicted_at, context.obs.clock_set_by) for pods in context.obs.returning]
     candidates = (
         *plan.wakes,
         *other_times,
-        *[later(pods.evicted_at, context.obs.clock_set_by) for pods in context.obs.returning],
+        *next_evictions,
         verdicts.overdue_at(context.verdict),
         verdicts.steady_at(context.spot, context.policy.unsteady_window),
         hold_until(context.machine) if context.status.reclaim is not None else None,

@@ -18,9 +18,12 @@ _BEFORE_DELETION: Final = (SKIP_REMEDIATION, EXCLUDE_NODE_DRAINING, EXCLUDE_VOLU
 def empty_annotations(context: ReconcileContext, capi: CapiMachineView) -> tuple[str, ...]:
     """Return the keys of the annotations that the first release has set on a Machine in order to remove it.
 
-    The caller deletes them if the removal is cancelled. Their values are empty, like those that most users
-    set. So they count as ours only on a Machine of that release, while `status.shutdown` is set, and in the
-    combinations that it wrote: `skip-remediation` for a drain, all three before the deletion.
+    The caller deletes these annotations if the removal is cancelled. That release gave them empty values, as
+    most users do, so the value does not show who has set one. An annotation counts as ours only if:
+
+    * the first release has created the Machine, and `status.shutdown` is set;
+    * it fits what that release wrote: `skip-remediation` for a drain, or all of `_BEFORE_DELETION`;
+    * the machine's own template does not have it.
     """
     annotations = capi.metadata.annotations
     if context.status.shutdown is None or not annotations.get(CREATED_FROM, "").startswith(_FIRST_DIGEST):

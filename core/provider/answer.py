@@ -148,8 +148,8 @@ class Logic(Protocol):
     def predict(self, at: datetime, forecast: Outlook) -> Prediction | None:
         """Return the answer at another instant; None if the spec alone does not determine it.
 
-        `forecast` searches for the next or the last change of an answer with this. It also gives the answers
-        of other providers at that instant.
+        `forecast` is the search for the next or the last change of an answer, which calls this method for
+        one instant after another. A composite asks it for the answers of its members at `at`.
         """
 
 
@@ -166,8 +166,8 @@ class StandaloneLogic(ABC):
     def predict(self, at: datetime, forecast: Outlook) -> Prediction | None:
         """Return the provider's answer at another instant, so that a composite can find its next change.
 
-        The prediction's `edge` says until when the answer lasts. In a search of the past there is none,
-        because the start of an answer is unknown.
+        The prediction's `edge` is the next instant at which the answer may change. A search of the past
+        would need the instant at which the answer began. That is unknown, so `edge` is then None.
         """
         answer = self.answer(at, Inputs(members=forecast.members))
         return Prediction(

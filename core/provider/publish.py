@@ -64,7 +64,7 @@ def publish(
     now = now.replace(microsecond=0)  # metav1.Time has whole seconds
     inputs = Inputs(members=members, query_history=query_history, published=stored.active)
     answer = _answer(logic, inputs, now, clock_trusted_from)
-    if not answer.settled:
+    if not answer.settled:  # it is uncertain for a moment, so the stored status stays
         return Publication(status=stored, answer=None, wake_at=answer.wake_at)
     active = stored.active if answer.active is None else answer.active
     return Publication(

@@ -60,13 +60,15 @@ def calendar_end(schedule: Mapping[str, Any]) -> CalendarEnd | None:
         (_DAYS, annotations.get(CALENDAR_DAYS)),
     ):
         with contextlib.suppress(ValueError):  # no schema checks an annotation
-            last_day_by_field[field] = date.fromisoformat((text or "").rpartition("/")[2])
+            last_date = (text or "").rpartition("/")[2]  # the annotation is a range: `first/last`
+            last_day_by_field[field] = date.fromisoformat(last_date)
     if not last_day_by_field:
         return None
     field = min(last_day_by_field, key=last_day_by_field.__getitem__)
     last_day = last_day_by_field[field]
     zone = zones.zone(spec.get("timezone") or zones.DEFAULT)
-    # The next midnight may be in the year 10000.
+    # The day ends a second after 23:59:59; after the later one (`fold=1`) if the clock is put back. The next
+    # midnight is not computed directly, because it may be in the year 10000, which datetime refuses.
     last_second = datetime.combine(last_day, time(23, 59, 59, fold=1), zone)
     return CalendarEnd(field=field, last_day=last_day, timestamp=last_second.timestamp() + 1)
 

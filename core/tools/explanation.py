@@ -359,7 +359,8 @@ def _provider_answer(world: World, key: ProviderKey, at: datetime) -> Answer:
 def _with_last_transition(verdict: Verdict, since: datetime | None) -> Verdict:
     """Return the verdict with `since` as the time of its last transition.
 
-    A computed status has only the instant for which it was computed there, not the real start.
+    In a computed status, the last transition is the instant of the computation, and not when the answer
+    began. An unresolved verdict is returned unchanged.
     """
     return attrs.evolve(verdict, last_transition=since) if verdict.resolved else verdict
 
@@ -374,7 +375,7 @@ def _simulation_at(fleet: Fleet, at: datetime, *, stored: bool) -> World:
     for key in world.providers.members_first():
         keeps_stored_status = stored and world.providers[key].view.status is not None
         if not keeps_stored_status:
-            world.providers.state(key, at)
+            world.providers.state(key, at)  # computes and stores the provider's status for `at`
     return world
 
 
@@ -403,6 +404,7 @@ def _explain_in_simulation(world: World, key: str, host_killed_by: str, *, store
 def _with_provider_times(explanation: Explanation, world: World, key: ProviderKey) -> Explanation:
     """Add the provider's time zone and, if its answer was computed, the start of that answer."""
     provider = world.providers[key]
+    # `flips` lists the answers that the simulation has given. It is empty if the stored status was kept.
     is_computed = provider.logic is not None and bool(provider.flips)
     since = explanation.since
     verdict = explanation.verdict
@@ -443,11 +445,13 @@ def _with_owner_caveats(explanation: Explanation) -> Explanation:
 
 
 def _advance_hold(world: World, key: str, *, stored: bool) -> datetime | None:
-    """For `rejoin: NextWindow`, return when the window opens that ends the machine's hold; else None.
+    """Return when the next window ends a hold with `rejoin: NextWindow`; None without such a hold or window.
 
-    If that window has opened already by the computed answers, release the hold in `world`, and return None.
-    The stored status may be older than the instant that is explained, and a controller would have released
-    the hold by then. With `stored`, only later windows count. `key` is the machine's `namespace/name`.
+    The machine's status may be older than `world.now`, and the window may have opened in between. Then
+    release the hold in `world`, as a controller would have done, and return None.
+
+    With `stored`, the status counts as current, so only windows after `world.now` count. `key` is the
+    machine's `namespace/name`.
     """
     place = world.places[key]
     machine = place.fake.machine

@@ -202,7 +202,7 @@ class Transport:
                     response = await self._open_response(request, stack, send)
                     response_body = await self._read_body(response)
             except _TRANSPORT_ERRORS as error:
-                self._answered(request.verb, 0)
+                self._answered(request.verb, 0)  # the metrics count a failed connection as HTTP code 0
                 raise self._unavailable(request, error) from error
         self._record_response(request, response)
         if _succeeded(response):
@@ -253,7 +253,7 @@ class Transport:
                     self._on_response()
                     yield splitter.feed(chunk)
         except _TRANSPORT_ERRORS as error:
-            self._answered(request.verb, 0)
+            self._answered(request.verb, 0)  # the metrics count a failed connection as HTTP code 0
             raise self._unavailable(request, error) from error
 
     def _record_response(self, request: ApiRequest, response: aiohttp.ClientResponse) -> None:

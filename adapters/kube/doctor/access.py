@@ -49,7 +49,10 @@ async def connection(gateway: Gateway) -> CheckResult:
 
 
 async def identity(gateway: Gateway) -> str:
-    """Return our user name. Kubernetes before 1.28 does not return it, and others may forbid the request."""
+    """Return the user name under which the API server knows this client, or "an unknown user".
+
+    Kubernetes before 1.28 does not serve this request, and a newer cluster may forbid it.
+    """
     try:
         review = await gateway.create(_IDENTITY, None, {})
     except (NotFound, Forbidden):
@@ -130,6 +133,7 @@ async def permissions(
     denied = [right for right, allowed in zip(distinct, granted, strict=True) if not allowed]
     if not denied:
         return [ok(subject, f"all {len(distinct)} are granted to {user}")]
+    # Only an optional right has a `loss`: the text that says what does not work without it.
     required = [right for right in denied if not right.loss]
     optional = [right for right in denied if right.loss]
     prefix = f"{user} " if other_account else ""

@@ -56,13 +56,13 @@ class Queue(Generic[K]):
     def __attrs_post_init__(self) -> None:
         """Start empty. A key is ready, being processed (dirty if added again), or due at a later time."""
         # One lane for each urgency, by tenant. Dictionaries are ordered sets here: first in, first out.
-        # To find its first key, a plain dict walks over all that were removed before it.
+        # The keys are in an OrderedDict, because a plain dict is slow to find its first key after removals.
         self._lanes: tuple[dict[str, OrderedDict[K, None]], ...] = tuple({} for _ in Urgency)
         self._ready: dict[K, Urgency] = {}
         self._processing: dict[K, tuple[str, Urgency]] = {}
         self._dirty: dict[K, Urgency] = {}
-        self._due: _Appointments[K, float] = _Appointments()
-        self._dates: _Appointments[K, datetime] = _Appointments()
+        self._due: _Appointments[K, float] = _Appointments()  # by the monotonic clock
+        self._dates: _Appointments[K, datetime] = _Appointments()  # by the wall clock
         self._failures: dict[K, int] = {}
         self._regular_takes = 0
 
@@ -76,7 +76,10 @@ class Queue(Generic[K]):
         return frozenset(self._processing)
 
     def add(self, key: K, urgency: Urgency | None = None) -> None:
-        """Enqueue the key. A key that waits already can become more urgent, but not less."""
+        """Enqueue the key. A key that waits already can become more urgent, but not less.
+
+        A key that is being processed becomes dirty: `done` enqueues it. A lower Urgency is more urgent.
+        """
         new_urgency = self._urgency(key) if urgency is None else urgency
         if key in self._processing:
             self._dirty[key] = min(new_urgency, self._dirty.get(key, new_urgency))
@@ -146,8 +149,9 @@ class Queue(Generic[K]):
                 busy.
         """
         self._add_due_keys(now, at)
-        order = _MOST_URGENT_FIRST[: min_urgency + 1]
-        if min_urgency is Urgency.ROUTINE and not min_busy_workers:
+        order = _MOST_URGENT_FIRST[: min_urgency + 1]  # down to and including `min_urgency`
+        is_regular_worker = min_urgency is Urgency.ROUTINE and not min_busy_workers
+        if is_regular_worker:
             self._regular_takes += 1
             if self._regular_takes % FAIR == 0:
                 order = order[::-1]
@@ -158,12 +162,12 @@ class Queue(Generic[K]):
             self._drop_appointments(key)
         return key
 
-    def _add_due_keys(self, now: float, at: datetime | None) -> None:
-        """Enqueue the keys whose appointment has come, by the monotonic clock and by the wall clock."""
-        while (key := self._due.pop(now)) is not None:
+    def _add_due_keys(self, monotonic_now: float, wall_now: datetime | None) -> None:
+        """Enqueue the keys whose delayed add is due, by the monotonic clock or, if given, the wall clock."""
+        while (key := self._due.pop(monotonic_now)) is not None:
             self.add(key)
-        if at is not None:
-            while (key := self._dates.pop(at)) is not None:
+        if wall_now is not None:
+            while (key := self._dates.pop(wall_now)) is not None:
                 self.add(key)
 
     def ready(self, min_urgency: Urgency, min_busy_workers: int = 0) -> bool:
@@ -174,8 +178,8 @@ class Queue(Generic[K]):
         """Return the next ready key by the urgencies in `order`, without taking it; else None.
 
         `min_busy_workers` is 0 for a regular worker. A spare worker gets a key only while at least so many
-        keys are in progress, and none of them is of the same flow. So it does not hang where the regular
-        workers hang.
+        keys are in progress. It skips each flow (a tenant's keys of similar urgency) that has a key in
+        progress: if that key hangs, the others of its flow would probably hang, too.
         """
         if len(self._processing) < min_busy_workers:
             return None
@@ -244,7 +248,7 @@ def _flow(tenant: str, urgency: Urgency) -> tuple[str, Urgency]:
 
     Keys of one flow tend to hang together, so a spare worker skips flows that are being processed.
     """
-    return tenant, min(urgency, Urgency.CHANGE)
+    return tenant, min(urgency, Urgency.CHANGE)  # ROUTINE, the highest value, counts as CHANGE
 
 
 class _Appointments(Generic[K, W]):

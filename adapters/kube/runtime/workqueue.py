@@ -52,7 +52,7 @@ class WorkQueue(Generic[K]):
 
     def __attrs_post_init__(self) -> None:
         """Create the empty queue, and the events with which it wakes the waiting workers."""
-        self._since: dict[K, float] = {}
+        self._since: dict[K, float] = {}  # when each waiting key was enqueued, by the monotonic clock
         self._queue: Queue[K] = Queue(self._backoff, self._urgency, self._tenant)
         self._last_regular_take_at = self._clock.monotonic()
         self._groups: defaultdict[tuple[Urgency, int], _WorkerGroup] = defaultdict(_WorkerGroup)
@@ -77,7 +77,8 @@ class WorkQueue(Generic[K]):
     def add_at(self, key: K, when: float | datetime) -> None:
         """Enqueue the key at a reading of the clock's `monotonic` (float) or of its `now` (datetime).
 
-        The earliest reading counts, and the earliest instant. If the wall clock is set, instants follow it.
+        After several calls, the key is due at the earliest time of each clock. A datetime is due when the
+        wall clock shows it, even if that clock is set meanwhile.
         """
         if isinstance(when, datetime):
             self._queue.add_on(key, when)
@@ -112,7 +113,11 @@ class WorkQueue(Generic[K]):
         self._drained.set()
 
     async def quiet(self) -> None:
-        """Wait until no key waits, the workers are stalled, or the queue is closed. For low-priority work."""
+        """Wait until no key waits, the workers are stalled, or the queue is closed.
+
+        Low-priority work calls this first. The workers are stalled if keys are in progress, and no regular
+        worker has taken a new one for `_STALLED_AFTER` seconds.
+        """
         while len(self._queue) and not self._closed:
             now = self._clock.monotonic()
             busy_since = self._last_regular_take_at if self.processing else now
@@ -140,7 +145,7 @@ class WorkQueue(Generic[K]):
         """
         if self._closed or not self._queue.again(key, min_urgency):
             return False
-        self._since.pop(key, None)
+        self._since.pop(key, None)  # the key no longer waits, so forget when it was enqueued
         return True
 
     async def get(self, min_urgency: Urgency = Urgency.ROUTINE, min_busy_workers: int = 0) -> K | None:

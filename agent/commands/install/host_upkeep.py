@@ -25,11 +25,13 @@ _BY_HAND: Final = (
 def maintain_host_services(host_root: str, kubeconfig: str | None, node_name: str, flags: list[str]) -> None:
     """Keep the service as the cluster configures it, and repair it once a minute. It never returns.
 
-    The service removes itself when the Node loses its label, because this pod may have ended by then.
-    This is the main loop of the DaemonSet's pod. It uninstalls the service if the list is empty, and leaves
-    an installation by hand alone. `flags` are further options for `install`.
+    This is the main loop of the DaemonSet's pod. It uninstalls the service if the configuration names no
+    program and no trigger, and leaves an installation by hand alone. `flags` are further options for
+    `install`.
     """
     telemetry = Telemetry(as_json=not sys.stderr.isatty())
+    # With --while-labelled, the service removes itself when the Node loses its label. This pod cannot do
+    # that: it may have ended by then.
     install_arguments = ["install", "--config", _STDIN, "--node-name", node_name, "--while-labelled", *flags]
     if kubeconfig:
         install_arguments += ["--kubeconfig", kubeconfig]

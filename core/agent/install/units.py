@@ -219,9 +219,10 @@ def is_by_hand(unit: str) -> bool:
 
 
 def is_old_by_hand(unit: str) -> bool:
-    """Whether a unit is from a manual installation of 0.1.0, which passed --while-exists unasked.
+    """Whether a unit is from a manual installation of version 0.1.0, which always had --while-exists.
 
-    The agent then ignores that option: it would remove itself when the host leaves its cluster.
+    The agent ignores the option in such a unit. If it obeyed, it would uninstall itself when the host leaves
+    its cluster, although the user never asked for that.
     """
     return (
         f"ExecStart={AGENT_PROGRAM} run --log-format text --while-exists ${{KUBECONFIG}}" in unit.splitlines()

@@ -81,17 +81,20 @@ class Room:
     def spare(self, pods: MemoryUsage) -> int:
         """Return the bytes by which the pods may still grow; negative if they have to shrink.
 
-        That is the available memory, less the reserve and what processes outside the pods have in swap.
+        That is the memory that is not held, less the reserve, and less the bytes that processes outside the
+        pods need to get their pages back from swap.
         """
         return self.size - self.usage.held - self._to_swap_in(pods) - self.reserve
 
     def _to_swap_in(self, pods: MemoryUsage) -> int:
         """Return the bytes that processes outside the pods would need to get their pages back from swap.
 
-        Their share of the compressed pool of zswap or zram is subtracted, because they would free it. zram
-        does not tell whose pages it has. So those of the pods count as in the pool, and not on a disk.
+        zswap and zram keep swapped pages compressed in a pool in memory. These processes would free their
+        share of that pool, so it is subtracted.
         """
         usage = self.usage
+        # zram does not tell whose pages it has. Assume that the pods' swapped pages are in the pool, as far
+        # as they fit, and not on a disk.
         pool_of_pods = usage.pool * min(pods.swapped, usage.in_pool) // max(usage.in_pool, 1)
         pool_of_others = usage.pool - pool_of_pods
         swapped_of_others = usage.swapped - pods.swapped
@@ -107,8 +110,11 @@ class RecentUse:
 
     @property
     def peak(self) -> int:
-        """The highest recent use."""
-        return self.readings[0][1] if self.readings else 0
+        """The highest recent use in bytes; 0 without a reading."""
+        if not self.readings:
+            return 0
+        _at, size = self.readings[0]  # `after` keeps the largest reading first
+        return size
 
     def after(self, pods: MemoryUsage, now: float) -> "RecentUse":
         """Add the pods' present memory use to a copy, and drop the readings that are too old or not larger.
@@ -124,9 +130,10 @@ class RecentUse:
 def pods_limit(room: Room, pods: MemoryUsage, current: int | None, peak: int = 0) -> int:
     """Return the memory limit for the control group of all pods; `current` if it would change only a little.
 
-    It only stops pods that grow faster than they are read. At this limit, the kernel would end the pods of
-    DaemonSets first, so it is always above the present use, and above the `peak` of `RecentUse`.
+    This limit is a last resort, for pods that grow too fast for the agent to react between two readings.
+    `peak` is the pods' highest use in the last seconds.
     """
+    # Stay above the pods' use: if they reach this limit, the kernel ends the pods of DaemonSets first.
     lowest = max(pods.held + pods.active, peak) + max(room.floor, _FOR_KUBELET)
     wanted = max(pods.held + room.spare(pods) + room.margin, lowest)
     if current is not None and _is_marked(current):
@@ -137,9 +144,9 @@ def pods_limit(room: Room, pods: MemoryUsage, current: int | None, peak: int = 0
 
 
 def seconds_to_next_reading(room: Room, pods: MemoryUsage) -> float:
-    """Return the seconds until the next reading is needed, because the memory cannot run out before.
+    """Return the seconds until the memory must be read again: the shortest time in which it can run out.
 
-    The result is infinite if the pods have no memory to give up.
+    The result is infinite if the pods have no memory to give up: a reading could not help the owner then.
     """
     spare = max(room.spare(pods), 0)
     if pods.held + spare <= room.floor:
@@ -149,13 +156,18 @@ def seconds_to_next_reading(room: Room, pods: MemoryUsage) -> float:
 
 
 def bans_swap(room: Room, pods: MemoryUsage) -> bool:
-    """Whether to keep the owner's programs out of swap. The kernel would rather swap them than drop cache.
+    """Whether to keep the owner's programs out of swap, by setting their control groups' swap settings to 0.
 
-    The ban ends before the memory runs out, and while the memory is not polled closely
-    (`seconds_to_next_reading` is infinite): then only swap can save a program. A ban sets the swap settings
-    of the owner's control groups to 0.
+    Without this ban, the kernel would rather swap these programs than drop cache. There is no ban if the
+    memory is nearly used up, or if the pods have none to give up: only swap can save a program then.
     """
-    return room.available > room.reserve // 2 and seconds_to_next_reading(room, pods) < float("inf")
+    is_nearly_used_up = room.available <= room.reserve // 2
+    return not is_nearly_used_up and _can_give_up_memory(room, pods)
+
+
+def _can_give_up_memory(room: Room, pods: MemoryUsage) -> bool:
+    """Whether the pods hold, or may grow to, more than the `floor` that they may always keep."""
+    return seconds_to_next_reading(room, pods) < float("inf")
 
 
 def has_moved(before: Room, now: Room) -> bool:
@@ -183,9 +195,9 @@ def swap_changes(current: Values, originals: Values, wanted: Values) -> Changes:
 def ban_samples(bans: Iterable[Setting]) -> list[Setting]:
     """Return one swap ban per parent group. Reading these shows whether systemd has lifted any ban.
 
-    A reload of systemd lifts the bans of all siblings. One sample for the whole host would not do: each user
+    A ban is a swap setting of 0, which keeps a control group of the owner out of swap. A reload of systemd
+    lifts the bans of all groups with the same parent. One sample for the whole host would not do: each user
     has a service manager, with reloads of its own.
-    A ban is a swap setting of 0, which keeps a control group of the owner out of swap.
     """
     ban_by_parent = {}
     for ban in bans:
@@ -199,8 +211,9 @@ def _lower_or_restore(
 ) -> Changes:
     """Return the changes that lower settings to their `wanted` values, and restore the other settings.
 
-    A value that fails `is_ours` was written by another program, and becomes the new original. No value is set
-    above its original.
+    `originals` has the values from before this program's writes. None means no limit. A current value that
+    fails `is_ours` was written by another program, and becomes the new original. No value is set above its
+    original.
     """
     writes: dict[Setting, int | None] = {}
     new_originals: dict[Setting, int | None] = {}

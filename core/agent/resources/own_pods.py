@@ -78,9 +78,10 @@ def own_uids(pod_list: Mapping[str, Any]) -> frozenset[str]:
     metadata_by_uid = {pod["metadata"]["uid"]: pod["metadata"] for pod in pod_list["items"] or ()}
     for meta in metadata_by_uid.values():
         owners = meta.get("ownerReferences") or ()
-        # The annotation has the uid by which the kubelet knows the static pod. A forged one names another.
+        # A mirror pod's annotation has the uid by which the kubelet knows the static pod.
         annotations = meta.get("annotations") or {}
         static_uid = annotations.get(MIRROR_POD)
+        # The API server never lists that uid. If it does, the annotation is forged to protect a normal pod.
         if static_uid and static_uid not in metadata_by_uid:
             uids.add(static_uid)
         elif any(owner.get("controller") and owner.get("kind") == "DaemonSet" for owner in owners):
@@ -89,7 +90,10 @@ def own_uids(pod_list: Mapping[str, Any]) -> frozenset[str]:
 
 
 def has_pod_groups(name: str) -> bool:
-    """Whether a control group below `kubepods` is that of a QoS class. Any other one is that of a pod."""
+    """Whether the control group `name` below `kubepods` contains the groups of pods.
+
+    The group of a QoS class, such as `burstable`, does. Any other group there belongs to a single pod.
+    """
     return _QOS_GROUP.fullmatch(name) is not None
 
 

@@ -24,11 +24,11 @@ _STOP_TIMEOUT: Final = 120.0
 def on_stop_announced(state: AgentState, event: StopAnnounced, clocks: Clocks) -> StepResult:
     """Record that the host is about to suspend or shut down, and choose the wake-up alarm for a suspend.
 
-    No loan may begin meanwhile, so the owner no longer counts as away.
+    The owner's absence is counted from zero again, so that no loan begins on a host that is about to stop.
     """
     if state.is_stopping:
         return StepResult(state)
-    alarm = SuspendAlarm(None, state.stop.alarm.window_end)
+    alarm = SuspendAlarm(at=None, window_end=state.stop.alarm.window_end)
     if event.is_sleep:
         alarm = alarm_at_suspend(
             node_with_keep(state, clocks), clocks.now, alarm, on_battery=event.on_battery
@@ -71,7 +71,11 @@ def on_lock_answered(state: AgentState, event: DelayLockAnswered, clocks: Clocks
 
 
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
-    """Hold logind's delay lock while a suspend or a shutdown would have to wait for the agent."""
+    """Take or release logind's delay lock, which makes a suspend or a shutdown (a stop) wait for the agent.
+
+    Before a stop is announced, the agent holds the lock whenever a stop would have to wait. Afterwards, it
+    releases the lock when it is ready, or when the delay is over.
+    """
     stop = state.stop
     if stop.in_flight or state.settings.once:
         return StepResult(state)
@@ -80,10 +84,13 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
         if wants_lock == stop.has_lock:
             return StepResult(state)
         return _set_delay_lock(state, held=wants_lock)
+    # The clock `awake` does not count the time of a suspend.
     seconds_left = stop.announced_at.awake + state.settings.stop_delay - clocks.awake
     if stop.has_lock:
         return _release_lock_when_ready(state, clocks, seconds_left)
-    has_missed_end_of_stop = seconds_left < -_STOP_TIMEOUT
+    # The host still runs long after the delay, so logind's signal that the stop has ended was lost.
+    seconds_overdue = -seconds_left
+    has_missed_end_of_stop = seconds_overdue > _STOP_TIMEOUT
     if has_missed_end_of_stop:
         return on_stop_ended(state, StopEnded(), clocks)
     return StepResult(state)
@@ -96,7 +103,8 @@ def _release_lock_when_ready(state: AgentState, clocks: Clocks, seconds_left: fl
     if seconds_left > 0 and (may_have_pods or is_setting_timer):
         if state.sync.call is None:
             return StepResult(state)
-        # While a call hangs, the sync asks for no tick.
+        # The sync with the API server schedules no tick while its call is in flight. If that call hangs,
+        # only this tick releases the lock in time.
         return StepResult(state, (ScheduleTick(clocks.uptime + seconds_left),))
     release = _set_delay_lock(state, held=False)
     if may_have_pods:
@@ -112,7 +120,8 @@ def delays_stop(state: AgentState) -> bool:
 def _needs_lock(state: AgentState) -> bool:
     """Whether a suspend or a shutdown has to wait for the agent: to end pods, or to set the timer.
 
-    An owner whose request cannot be delivered does not have to wait for pods.
+    If the owner's request cannot reach the cluster, no controller would end the pods. So the host does not
+    wait for them then.
     """
     has_undeliverable_request = bool(state.requests.waiting and state.known.error)
     if _is_lent(state) and not has_undeliverable_request:
@@ -121,13 +130,16 @@ def _needs_lock(state: AgentState) -> bool:
 
 
 def _is_lent(state: AgentState) -> bool:
-    """Whether the Node is lent, and its controller reads heartbeats."""
+    """Whether the Node is not closed, and has the label by which the controller asks for an agent.
+
+    Without that label, the controller does not read the agent's heartbeats.
+    """
     node = state.node
     return node is not None and node.labelled and not node.closed
 
 
 def _may_have_pods(state: AgentState) -> bool:
-    """Whether pods may still run. Only a closed Node reports that they have ended."""
+    """Whether pods may still run: the Node is lent, or the controller reports that its pods are ending."""
     return _is_lent(state) or (state.node is not None and state.node.pods is ClosedPods.ENDING)
 
 

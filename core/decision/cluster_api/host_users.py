@@ -17,17 +17,24 @@ from fivespot.core.names import HOST_IN_USE, K0SMOTRON_KIND, MACHINE_KIND, MACHI
 
 def host_user(context: CapiContext) -> DependentView | None:
     """Return another infrastructure object that uses the host of our spec, or is about to; else None."""
-    # A ScheduledMachine's object without a Machine does not count: two such would block each other.
     for other in _other_objects_with_host(context, context.machine.host):
-        if other.done or has_capi_owner(other) or MACHINE_LABEL not in other.metadata.labels:
+        has_installed_host = other.done
+        is_from_5spot = MACHINE_LABEL in other.metadata.labels
+        # An object from 5-Spot does not count before a CAPI Machine owns it. Otherwise two ScheduledMachines
+        # with one host would block each other.
+        if has_installed_host or has_capi_owner(other) or not is_from_5spot:
             return other
     return None
 
 
 def kind_of_user(user: DependentView) -> str:
-    """Return the kind to name in a message: ScheduledMachine if one owns the object, else its own."""
-    # A ScheduledMachine has the name of its objects.
-    return MACHINE_KIND if owned_by(user.metadata, user.metadata) is not None else user.kind
+    """Return the kind by which a message names `user`, an infrastructure object that uses our host.
+
+    That is ScheduledMachine if a ScheduledMachine owns the object, and else the object's own kind.
+    """
+    # A ScheduledMachine and its objects have the same name, so the object's metadata also names its owner.
+    owner_reference = owned_by(user.metadata, machine=user.metadata)
+    return MACHINE_KIND if owner_reference is not None else user.kind
 
 
 def displaced_by(context: CapiContext) -> str:
@@ -36,29 +43,31 @@ def displaced_by(context: CapiContext) -> str:
     We must not reset that host: it would stop the other object's kubelet.
     """
     ours = value_of(context.infrastructure)
-    if ours is None or ours.kind != K0SMOTRON_KIND or ours.done:
+    if ours is None or ours.kind != K0SMOTRON_KIND:
         return ""
-    if user := ours.metadata.annotations.get(HOST_IN_USE):
-        return user
+    if ours.done:
+        return ""  # our own object has installed the host
+    if recorded_name := ours.metadata.annotations.get(HOST_IN_USE):
+        return recorded_name
     if context.joined is not None:
-        return ""  # our installation has started a kubelet, which only the reset stops
-    return next(
-        (other.metadata.name for other in _other_objects_with_host(context, ours.host) if other.done), ""
-    )
+        return ""  # our Node has joined, so our kubelet runs there, and only the reset stops it
+    installers = (other for other in _other_objects_with_host(context, ours.host) if other.done)
+    return next((installer.metadata.name for installer in installers), "")
 
 
 def with_host_spared(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that none of its actions resets a host that another object has installed.
 
     k0smotron uninstalls the kubelet at each deletion of a RemoteMachine. So the plan first removes the
-    address from ours.
+    host's address from our RemoteMachine.
     """
     ours = value_of(context.infrastructure)
     installed_by = displaced_by(context)
     if ours is None or not installed_by or not ours.host:
         return plan
-    if context.paused_by is not None and not plan.groups:
-        return plan
+    is_idle_in_pause = context.paused_by is not None and not plan.groups
+    if is_idle_in_pause:
+        return plan  # a plan without actions deletes nothing, so the address can stay for now
     forget = ForgetHost(
         target=reference(ours), resource_version=ours.metadata.resource_version, user=installed_by
     )

@@ -14,9 +14,10 @@ from fivespot.core.decision.records import reclaim_record
 def stale_request(context: CapiContext, machine_uid: str) -> tuple[Reclaim | None, tuple[Event, ...]]:
     """Return the new `status.reclaim`, which records a stale request, and the Event about it.
 
-    The request is recorded before it is removed from the Node, so that a later request can be told from it.
-
     A stale request was meant for the previous Machine. `machine_uid` is the uid of the present CAPI Machine.
+
+    Status records the request before `clear_stale` removes it from the Node, so that the controller does not
+    take a later request for stale, too.
     """
     record = reclaim_record(context)
     request = context.stale
@@ -30,11 +31,10 @@ def stale_request(context: CapiContext, machine_uid: str) -> tuple[Reclaim | Non
 
 
 def clear_stale(context: CapiContext, node: NodeView, machine_uid: str) -> tuple[ClearReclaimRequest, ...]:
-    """Return the action that removes a stale request from the Node; none until status records the request.
+    """Return the action that removes a stale reclaim request, one for the previous Machine, from the Node.
 
-    Once it is recorded, any later request counts as a real one.
-
-    A stale request was meant for the previous Machine. `machine_uid` is the uid of the present CAPI Machine.
+    There is no action until status records the stale request for the present CAPI Machine, `machine_uid`.
+    With that record, any later request counts as a real one.
     """
     record = context.status.reclaim
     request = context.stale

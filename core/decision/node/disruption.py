@@ -51,10 +51,14 @@ def cause_of_stop(context: ReconcileContext, node: NodeView) -> PodEndCause:
     The cause appears in the message to the pods' authors, and in the metrics.
     """
     shutdown = context.status.shutdown
-    killed = shutdown is not None and shutdown.cause == Decider.KILL_SWITCH.value
-    # The removal of a deleted machine stays urgent after the kill switch, and does not name it.
-    reclaimed = not (killed or context.machine.intent.kill_switch) and owner_waits(context.machine, node)
-    return PodEndCause.RECLAIM if reclaimed else PodEndCause.KILL_SWITCH
+    status_names_kill_switch = shutdown is not None and shutdown.cause == Decider.KILL_SWITCH.value
+    if status_names_kill_switch or context.machine.intent.kill_switch:
+        return PodEndCause.KILL_SWITCH
+    if owner_waits(context.machine, node):
+        return PodEndCause.RECLAIM
+    # The kill switch was on, and is off again. The removal of a deleted machine stays urgent then, although
+    # its status does not name the kill switch.
+    return PodEndCause.KILL_SWITCH
 
 
 def explained(actions: Iterable[A], cause: PodEndCause, node: NodeView, pods: Sequence[PodView]) -> list[A]:
@@ -70,17 +74,16 @@ def explained(actions: Iterable[A], cause: PodEndCause, node: NodeView, pods: Se
 
 
 def pod_condition(why: Disruption, now: datetime) -> dict[str, Any]:
-    """Return the pod condition DisruptionTarget.
+    """Return the condition DisruptionTarget, which the controller sets on a pod before it deletes the pod.
 
-    It needs the present time. Otherwise the disruption controller would reset it as stale.
-
-    We set it before we delete a pod, so that a Job's failure policy can ignore that pod's end.
+    A Job's failure policy can then ignore that pod's end.
     """
     return {
         "type": "DisruptionTarget",
         "status": "True",
         "reason": "TerminationBy5Spot",
         "message": why.message,
+        # Without the present time, Kubernetes' disruption controller would reset the condition as stale.
         "lastTransitionTime": format_instant(now.replace(microsecond=0)),
     }
 

@@ -34,7 +34,7 @@ def label_upkeep(
     """
     hours, wakes = _hours_to_promise(context, node, notice)
     if context.paused_by is not None or context.machine.spec is None:
-        # Nothing is kept up to date now, but the Node must not promise more than it has.
+        # No other label is updated now, but the Node must not promise more hours than it has left.
         return _lower_existing_hours(node, hours), wakes
     leaves_at = None
     if notice is not None and notice.leaves_at is not None:
@@ -51,10 +51,16 @@ def _hours_to_promise(
         return None, ()
     hours, wakes = _hours_left(notice, context.now) if context.policy.label_hours else (None, ())
     promises_most_hours = node.labels.get(HOURS_LEFT) == str(_MOST_HOURS)
-    if hours is None and promises_most_hours and stale_until(context.verdict, context.now):
-        # Each edit of a provider makes its answer stale for a moment. That must not cost two writes a Node.
+    if hours is None and promises_most_hours and _has_just_become_stale(context):
+        # Each edit of a provider makes its answer stale for a moment. Keep the label meanwhile: to remove it
+        # and set it again would cost two writes for each Node.
         return _MOST_HOURS, wakes
     return hours, wakes
+
+
+def _has_just_become_stale(context: ReconcileContext) -> bool:
+    """Whether the provider's answer is stale, but still within the grace period for stale answers."""
+    return stale_until(context.verdict, context.now) is not None
 
 
 def _lower_existing_hours(node: NodeView, hours: int | None) -> tuple[SetLabels, ...]:
@@ -69,8 +75,9 @@ def _lower_existing_hours(node: NodeView, hours: int | None) -> tuple[SetLabels,
 def hour_labels(hours: int | None) -> Mapping[str, str | None]:
     """Return the labels of a Node that stays for so many hours; None removes a label.
 
-    Pods name a label of `STAYS` as the key of a spread constraint, which a starting kubelet does not check
-    again (ADR/0055). All Nodes have the same value, so the constraint never spreads the pods.
+    A pod asks for a label such as `stays-4h` by making it the key of a topology spread constraint. A
+    restarted kubelet checks the node selectors of running pods again, but not such constraints (ADR/0055).
+    The label is always "true", so the constraint only selects Nodes, and never spreads the pods.
     """
     if hours is None:
         return NO_HOURS
@@ -98,7 +105,8 @@ def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[dateti
     if until is None:
         return None, ()
     hours = _whole_hours(until - now)
-    if notice.leaves_at is None:
+    has_announced_end = notice.leaves_at is not None
+    if not has_announced_end:
         hours = min(hours, _MOST_HOURS)
     if hours == 0 or until >= NO_END:
         return hours, ()
@@ -107,10 +115,9 @@ def _hours_left(notice: Notice, now: datetime) -> tuple[int | None, tuple[dateti
 
 
 def _whole_hours(left: timedelta) -> int:
-    """Return the value of `hours-left` for the time `left`, rounded down.
-
-    An exact number of hours also gives the next lower one, so that the label changes at the requeue.
-    """
+    """Return the value of `hours-left`: the time `left`, less the margin `_EARLY`, rounded down to hours."""
+    # The machine is requeued when exactly N hours and the margin are left. With a microsecond less, the
+    # result is N - 1 already at that instant.
     return max(0, (left - _EARLY - timedelta.resolution) // _HOUR)
 
 

@@ -27,10 +27,11 @@ def asks_to_end_pods(node: NodeView) -> bool:
 def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     """Return the deletions of the pods that the agent's heartbeat names, because the owner needs memory.
 
-    A pod that the kernel has already killed is deleted, too: it still needs the condition DisruptionTarget
-    and the Event.
+    A named pod that the kernel has already killed is deleted, too: it still needs the condition
+    DisruptionTarget and the Event.
 
-    The agent cannot read DaemonSets, so a shortage also ends each pod whose DaemonSet does not exist.
+    A pod that claims a DaemonSet which does not exist is deleted without being named. The agent cannot read
+    DaemonSets, so it believes that claim, and spares the pod.
     """
     node = context.joined
     if (
@@ -45,6 +46,7 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     for pod in context.pods:
         if pod.daemon or pod.mirror or pod.succeeded or pod.deleting:
             continue
+        # `pod.daemon` is False here, so a DaemonSet that the pod names as its controller does not exist.
         lacks_its_daemon_set = pod.controller is not None and pod.controller.kind == "DaemonSet"
         if pod.uid in named_uids or (lacks_its_daemon_set and not pod.finished):
             pods.append(pod)
@@ -68,8 +70,9 @@ def memory_condition(context: ReconcileContext) -> ConditionState | None:
         return None
     if _is_memory_short(context):
         return ConditionState("False", reasons.MEMORY_SHORT, messages.memory_short(node.name))
-    pressed = any(taint.key == MEMORY_PRESSURE for taint in node.taints)
-    if pressed and context.keeps_host and _heartbeat(node).owner_first:
+    has_pressure_taint = any(taint.key == MEMORY_PRESSURE for taint in node.taints)
+    is_lent = context.keeps_host
+    if has_pressure_taint and is_lent and _heartbeat(node).owner_first:
         return ConditionState("False", reasons.MEMORY_SHORT, messages.memory_pressure(node.name))
     return None
 
@@ -86,11 +89,12 @@ def _is_memory_short(context: ReconcileContext) -> bool:
 def _trusts_agent_reports(context: ReconcileContext) -> bool:
     """Whether the agent's reports about memory count: the host is lent, and the agent is not silent.
 
-    A silent agent would never withdraw a report. During a reclaim the result is False, because there is no
-    AgentReady: the reclaim ends all pods anyway.
+    A silent agent would never withdraw a report.
     """
-    agent = agent_readiness(context).condition if context.keeps_host else None
-    return agent is not None and agent.reason != reasons.AGENT_SILENT
+    is_lent = context.keeps_host
+    agent_ready = agent_readiness(context).condition if is_lent else None
+    # During a reclaim there is no condition AgentReady. No report is needed then: the reclaim ends all pods.
+    return agent_ready is not None and agent_ready.reason != reasons.AGENT_SILENT
 
 
 def _heartbeat(node: NodeView) -> Heartbeat:

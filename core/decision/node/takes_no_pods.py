@@ -51,8 +51,12 @@ def _foreign_cordon(plan: Plan, node: NodeView) -> ConditionState | None:
 
 
 def _pressure_on(context: ReconcileContext, node: NodeView) -> tuple[ConditionState | None, datetime | None]:
-    """Return NodeUndisturbed as False if a lent Node has a pressure taint, and when to check again."""
-    if not (node.ready and context.target.up and context.keeps_host):
+    """Return NodeUndisturbed as False if a lent Node has a pressure taint, and when to check again.
+
+    The taint network-unavailable counts only once the network plugin has had its time to start.
+    """
+    should_take_pods = node.ready and context.target.up and context.keeps_host
+    if not should_take_pods:
         return None, None
     wake_at = None
     for taint in node.taints:
@@ -71,10 +75,10 @@ def _pressure_on(context: ReconcileContext, node: NodeView) -> tuple[ConditionSt
 def _network_due_at(context: ReconcileContext, node: NodeView, taint: FoundTaint) -> datetime | None:
     """Return by when the network plugin should have started; None if unknown.
 
-    Start times far in the future are ignored, because they come from a wrong clock.
-
-    Until then, the Node's `taint` network-unavailable is normal, and is not reported.
+    Until that time, `taint` (network-unavailable) is normal, and is not reported. The plugin's time counts
+    from the latest of these: the start of the loan, the last change of Ready, and the adding of the taint.
     """
     starts = (context.loan_began, node.ready_changed_at, instant_or_none(taint.time_added))
+    # A time far in the future comes from a wrong clock.
     plausible_starts = [at for at in starts if at is not None and at - context.now <= _NETWORK_START]
     return later(max(plausible_starts), _NETWORK_START) if plausible_starts else None

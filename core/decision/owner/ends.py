@@ -48,7 +48,10 @@ class Ends:
 
     @property
     def ends_clause(self) -> str:
-        """`owner_condition_text` after "when" or "at", to complete the words "this ends"; or empty."""
+        """The words that follow "this ends" in a message; empty if the end does not depend on the owner.
+
+        They are "when the owner has been away for 30m", or "at the time that the owner has named".
+        """
         if self.absence:
             return f"when {self.owner_condition_text}"
         if self.keeping:
@@ -67,22 +70,27 @@ class Ends:
 
 
 def ends_of_hold(machine: MachineView, reason: str | None) -> Ends:
-    """Return what ends the hold of a request with this reason, by the present spec."""
+    """Return the events that end the machine's hold, by the present spec.
+
+    `reason` is that of the reclaim request. It shows whether the owner's presence or a keep has caused it.
+    """
     intent = machine.intent
     cause = cause_in(reason)
+    is_plain_node = bool(intent.node_name)
     return Ends(
         at=hold_until(machine),
         next_window=intent.rejoin is Rejoin.NEXT_WINDOW,
         absence=intent.away_for if cause is RequestCause.PRESENCE else None,
-        keeping=bool(intent.node_name) and cause is RequestCause.KEEPING,
+        keeping=is_plain_node and cause is RequestCause.KEEPING,
     )
 
 
 def is_released(machine: MachineView, now: datetime) -> bool:
     """Whether the stored hold is over, so that the machine may be lent again. False without a hold.
 
-    A hold ends by a release annotation with its time, by `enabled: false`, by `rejoinAfter`, by the
-    provider's next window, or when the owner's absence or the end of a keep was recorded.
+    A hold ends by a release annotation whose value is the hold's `observedAt`, by `enabled: false`, by
+    `rejoinAfter`, by the provider's next window, or when the owner's absence or the end of a keep was
+    recorded.
     """
     stored = machine.status.reclaim
     if stored is None or stored.state is not ReclaimState.HELD:

@@ -43,7 +43,8 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
         return _stop_pods_at_once(context, shutdown, node)
     if shutdown.started_at is None or context.paused_by is not None:
         plan = wait_to_begin_removal(context, shutdown)
-        # A claim records a loan, so a Node that was found open gets it only with its taint.
+        # The claim writes `lent-since`, which says that 5-Spot has lent the Node. A Node that was found open
+        # lacks that annotation, and gets its claim only later, together with the taint that closes it.
         may_claim = context.paused_by is None and LENT_SINCE in node.annotations
         claim = steps.claim(context, node) if may_claim else ()
         return attrs.evolve(plan, groups=groups_of(best_effort(*claim), *plan.groups))
@@ -60,10 +61,12 @@ def plan_closing(context: PlainContext, node: NodeView) -> Plan:
 
 
 def has_begun(shutdown: Shutdown, node: NodeView) -> bool:
-    """Whether a removal has already closed the Node. An urgent removal may have only cordoned it.
+    """Whether the removal `shutdown` has already closed the Node.
 
-    If it has, a missing taint or cordon was removed by another program, and the drain goes on.
+    If such a Node now lacks our taint or cordon, another program has removed that, and the drain goes on.
     """
+    # These signs count only for a graceful removal. An urgent one may have cordoned the Node, and not yet
+    # closed it.
     shows_drain = shutdown.remaining_pods is not None or steps.has_our_cordon(node)
     return bool(shutdown.cordoned) or (shutdown.manner is Manner.GRACEFUL and shows_drain)
 
@@ -123,8 +126,7 @@ def _wait_for_pod_list(context: PlainContext, shutdown: Shutdown, node: NodeView
 def _end_drained_loan(context: PlainContext, step: DrainStep, node: NodeView) -> Plan:
     """Return the plan that ends the loan of a drained Node.
 
-    If an unreachable Node has terminating pods, their grace periods are shortened first. A drain that has
-    timed out keeps that reason, so that the metrics count it once.
+    If an unreachable Node has terminating pods, their grace periods are shortened first.
     """
     ready = condition(context.status.conditions, reasons.READY)
     if grace_cuts := grace_period_cuts(context, node):
@@ -132,7 +134,8 @@ def _end_drained_loan(context: PlainContext, step: DrainStep, node: NodeView) ->
     else:
         next_actions = required(*steps.give_back(context, node, reclaim_record(context)))
     if ready is not None and ready.reason == reasons.NODE_DRAIN_TIMED_OUT:
-        # This drain is counted already.
+        # The metrics have counted this drain as timed out. Keep that reason, and record no `drained_at`, so
+        # that they do not also count it as drained.
         shutdown = attrs.evolve(step.shutdown, drained_at=None)
         return leaving(context, shutdown, ready.reason, context.status.message or "", next_actions)
     return leaving(
@@ -157,10 +160,9 @@ def _end_timed_out_drain(context: PlainContext, step: DrainStep, node: NodeView)
 def _stop_pods_at_once(context: PlainContext, shutdown: Shutdown, node: NodeView) -> Plan:
     """Return the plan that closes the Node and deletes its pods at once, even during a pause.
 
-    The pods are deleted even if the API server refuses the taint.
-
-    It serves a reclaim or the kill switch, and records a new request in status. Once a live list shows
-    nothing left to delete, and the kubelet has had its time, the plan ends the loan.
+    The plan serves a reclaim or the kill switch, and records a new request in status. It deletes the pods
+    even if the API server refuses the taint. It ends the loan once a live list shows nothing left to delete,
+    and the wait for the kubelet to end the deleted pods is over.
     """
     request = context.facts.requested
     pods = context.obs.pods

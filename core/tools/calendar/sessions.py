@@ -93,8 +93,8 @@ def session_minutes(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
     """Return start and end of a session of `day`, in minutes after local midnight.
 
     Raises:
-        InvalidSpec: no window can express it. An edge has seconds, it begins before the evening before, or it
-            is too long.
+        InvalidSpec: no window can express the session: its start or end is no whole minute, it begins neither
+            on `day` nor on the day before, or it is too long.
     """
     local = [edge.astimezone(zone) for edge in interval]
     shown = "/".join(edge.isoformat() for edge in local)
@@ -106,8 +106,9 @@ def session_minutes(day: date, interval: Interval, zone: ZoneInfo) -> Hours:
         return 0 if edge == begins else minute_of(day, edge, shown)
 
     start, end = ((edge.date() - day).days * DAY_MINUTES + minute(edge) for edge in local)
-    # A window whose end is not after its start ends the next day. One from the eve ends on its own day.
-    latest = DAY_MINUTES if start < 0 else start + DAY_MINUTES
+    # A window that begins on the day before must end on `day`. Any other window may last 24 hours.
+    begins_day_before = start < 0
+    latest = DAY_MINUTES if begins_day_before else start + DAY_MINUTES
     is_start_valid = -DAY_MINUTES <= start < DAY_MINUTES
     is_end_valid = max(start + 1, 0) <= end <= latest
     if not (is_start_valid and is_end_valid):

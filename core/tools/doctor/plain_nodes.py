@@ -60,6 +60,8 @@ def daemon_sets(
             for lent in lent_nodes
             if _belongs_on(daemon_set, lent)
         }
+        # The DaemonSet can have a pod on a Node if only temporary taints keep it off. A misscheduled pod may
+        # be on any of these Nodes, whatever their taints.
         reached_nodes = [
             node
             for node, keys in untolerated_by_node.items()
@@ -84,7 +86,7 @@ def daemon_sets(
 
 def _rollout_warnings(subject: str, on_lent_nodes: Iterable[Object]) -> list[CheckResult]:
     """Warn of the DaemonSets whose rollout one sleeping Node would stall."""
-    # The rollout of our agent reaches only lent Nodes, so no server waits for it.
+    # Our agent is exempt: it runs only on lent Nodes, so its stalled rollout affects no other Node.
     names = [name_of(each) for each in on_lent_nodes if _rolls_one_by_one(each) and not is_agent(each)]
     if not names:
         return []
@@ -217,14 +219,15 @@ def _untolerated(daemon_set: Object, taints: Iterable[Barrier]) -> set[str]:
 def _belongs_on(daemon_set: Object, lent_node: _LentNode) -> bool:
     """Whether a DaemonSet would run on this Node if 5-Spot set no taints.
 
-    If the DaemonSet has misscheduled pods, foreign taints are ignored too: its pod may be older than they
-    are.
+    If the DaemonSet has misscheduled pods, the taints of other programs are ignored too: its pod may have
+    started on this Node before those taints were set.
     """
     admitted = _is_misscheduled(daemon_set) or not _untolerated(daemon_set, lent_node.foreign)
     return admitted and selects(_pod_spec(daemon_set), lent_node.node)
 
 
 def _is_misscheduled(daemon_set: Object) -> bool:
+    """Whether the DaemonSet has a pod on a Node that would get no new one, such as after a new taint."""
     return bool(daemon_set.get("status", {}).get("numberMisscheduled"))
 
 

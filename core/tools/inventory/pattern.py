@@ -51,15 +51,15 @@ class FleetPattern:
 
     @property
     def repeated(self) -> list[str]:
-        """The machine's name and address, as far as other fields of its spec contain them.
+        """The machine's name and its address, each only if it also occurs in another field of the spec.
 
-        Every copy would repeat these words, although they belong to one host.
+        `5spot init` copies those fields unchanged, so the machines of all hosts would name this one host.
         """
-        spec = str(with_value(self.machine, COLUMNS["address"].field, "")["spec"])
+        spec_without_address = str(with_value(self.machine, COLUMNS["address"].field, "")["spec"])
         return [
             word
             for word in dict.fromkeys(self.identity)
-            if word and re.search(rf"\b{re.escape(word)}\b", spec)
+            if word and re.search(rf"\b{re.escape(word)}\b", spec_without_address)
         ]
 
     @property
@@ -132,17 +132,15 @@ def with_schedule_name(pattern: FleetPattern, name: str) -> FleetPattern:
         FivespotError: a member of that schedule has this kind and name.
     """
     kind = pattern.machine["spec"]["schedule"]["kind"]
-    if any(
-        (provider["kind"], provider["metadata"]["name"]) == (kind, name) for provider in pattern.providers[1:]
-    ):
+    # The first provider, if the template has any, is the schedule. The others are its members.
+    schedules = pattern.providers[:1]
+    members = pattern.providers[1:]
+    if any((member["kind"], member["metadata"]["name"]) == (kind, name) for member in members):
         raise FivespotError(f"--schedule: the file of --like has another {kind} {name}; choose a new name")
     return attrs.evolve(
         pattern,
         machine=with_value(pattern.machine, "spec.schedule.name", name),
-        providers=(
-            *(with_value(provider, "metadata.name", name) for provider in pattern.providers[:1]),
-            *pattern.providers[1:],
-        ),
+        providers=(*(with_value(schedule, "metadata.name", name) for schedule in schedules), *members),
     )
 
 

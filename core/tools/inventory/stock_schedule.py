@@ -42,8 +42,9 @@ def with_stored_schedule(
     """Keep the built-in (stock) schedule of `5spot init` from replacing the cluster's one of the same name.
 
     Return the manifests with the cluster's schedule in its place, and a note that says so. A
-    TimeBasedSpotSchedule is copied, because Flux would delete it if only an earlier output had it. A new
-    fleet in another time zone gets a schedule of its own. It would otherwise be lent by day.
+    stored TimeBasedSpotSchedule is copied into the output: it may come from an earlier output, and Flux
+    deletes an object that its files no longer have. If `--timezone` differs from the stored schedule's, new
+    machines get a schedule of their own, because the stored one could lend them during their day.
 
     Args:
         wanted: the stock schedule and its machines, in one namespace.
@@ -102,10 +103,10 @@ def _reference_to_other_kind(
 ) -> Manifest | None:
     """Return a reference to the stored schedule `name` if it is no TimeBasedSpotSchedule; else None.
 
-    If the first stored machine that follows a schedule of that name has another kind, its reference is
-    returned. That may be a third party's kind. `namesakes` are the stored providers of that name.
-    `5spot init --schedule NAME` then follows that schedule, and creates none.
+    `5spot init --schedule NAME` then follows that schedule, and creates none. `namesakes` are the stored
+    providers with that name, and `stored` are all stored objects.
     """
+    # Look at the machines first: their `spec.schedule` also shows a schedule of a third party's kind.
     references = (value_at(body, "spec", "schedule") or {} for body in stored if body["kind"] == MACHINE_KIND)
     followed = next((reference for reference in references if reference.get("name") == name), None)
     if followed is not None and followed["kind"] != TIME_BASED.name:

@@ -58,6 +58,7 @@ def _advice(root: ScheduleReference, members: Members, at: datetime | None) -> s
         if not isinstance(logic, Composite):
             return isinstance(logic, Timed) and (at is None or logic.schedule.next_transition(at) is not None)
         member_answer = not active if logic.operator == "not" else active
+        # An active allOf ends when any member ends, and so does an inactive anyOf. Otherwise all must end.
         one_is_enough = logic.operator == ("allOf" if active else "anyOf")
         ends = (announces_end(member, active=member_answer) for member in logic.references)
         return any(ends) if one_is_enough else all(ends)

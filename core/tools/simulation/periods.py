@@ -34,11 +34,13 @@ def periods(providers: Providers, key: ProviderKey, at: datetime) -> Iterator[An
     There are at most `_MOST`, and none if the provider's answers cannot be computed.
     """
     logic = providers[key].logic
-    members = providers.members(key[1])
+    _kind, namespace, _name = key
+    members = providers.members(namespace)
     prediction = logic.predict(at, Forecast(members, at)) if logic is not None else None
     if logic is None or prediction is None or prediction.active is None:
         return
     active = prediction.active
+    # `change` returns when the answer became `active` in a search of the past, and else when it ends.
     start = Forecast(members, at, searches_past=True).change(logic, active) or at
     for _ in range(_MOST):
         end = Forecast(members, max(start, at)).change(logic, active)

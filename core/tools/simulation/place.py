@@ -51,8 +51,8 @@ class Place:
     def checkpoint(self, now: datetime) -> "Place":
         """Return a copy of this simulated machine, from which another simulation can resume after `now`.
 
-        Simulations that differ only in a later reclaim need not repeat the time before. No event of Cluster
-        API may be pending.
+        Simulations that differ only in a reclaim after `now` can then share the time up to `now`. Call this
+        only while no simulated step of Cluster API is queued for the machine: the copy would lack it.
         """
         return attrs.evolve(
             self,
@@ -109,14 +109,15 @@ class Place:
         self._owner_wait_cause = cause if decided_by == Decider.OWNER.value else ""
 
     def note_waiting(self, now: datetime) -> None:
-        """Record that a settled machine has begun or stopped to wait for its owner, in the same phase.
+        """Add an entry to the history if the machine has begun or stopped to wait for its owner.
 
-        The views show that wait separately, although no phase changes. Call it when a reconcile has nothing
-        more to do.
+        The phase does not change then, but reports show that wait separately. Call this when a reconcile has
+        nothing more to do.
         """
         status = self.fake.machine.status
         waits_for_owner = status.decided_by == Decider.OWNER.value
-        if not (waits_for_owner or self._owner_wait_cause):
+        was_waiting = bool(self._owner_wait_cause)
+        if not (waits_for_owner or was_waiting):
             return
         cause, summary = cause_of(status)
         if cause != self._owner_wait_cause:
@@ -141,7 +142,7 @@ class Place:
             next_answer_at=provider.wake_at if provider.schedule is not None else None,
         )
         if cluster_after_reaction is None:
-            # Copy the cluster, since the history keeps the present one.
+            # The history keeps `self.fake` as the state before the reaction, so continue with a copy.
             self.fake = attrs.evolve(self.fake)
             return False
         self.fake = cluster_after_reaction

@@ -132,7 +132,7 @@ class MachineStory:
         )
 
     def __eq__(self, other: object) -> bool:
-        # Equal stories may have come about in different ways.
+        # Compare the results, not `_source`: different stored histories can give the same results.
         return isinstance(other, MachineStory) and all(
             getattr(self, name) == getattr(other, name)
             for name in ("key", "provider", "labels", "end", "changes", "intervals", "notices", "moves")
@@ -182,8 +182,8 @@ class MachineStory:
     @property
     def intervals(self) -> tuple[PhaseInterval, ...]:
         """The phases in order, without those of zero length."""
-        given = self._source.intervals
-        return _phase_intervals(self.changes, self.end) if given is None else given
+        from_constructor = self._source.intervals  # a deprecated argument
+        return _phase_intervals(self.changes, self.end) if from_constructor is None else from_constructor
 
     @property
     def notices(self) -> tuple[GivenNotice, ...]:
@@ -235,7 +235,7 @@ class MachineStory:
         member = self._source.member
         history = self._shared_history()
         if member is None or history is None:
-            return self.namespace, self.name
+            return self.namespace, self.name  # it shares no history, so it is a group of its own
         return id(history), member.message, member.reason, self._source.shift, self.end
 
     def _totals(self) -> tuple[float, int]:
@@ -322,6 +322,7 @@ class Run:
 
 
 def _active_hours(steps: Steps, end: datetime) -> float:
+    """Return the hours in phase Active. Each step lasts until the next one, and the last until `end`."""
     ends = [*(at for at, _ in steps[1:]), end]
     spans = (until - at for (at, step), until in zip(steps, ends, strict=False) if step.after is Phase.ACTIVE)
     return sum(spans, timedelta()) / _HOUR

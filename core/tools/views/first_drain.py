@@ -38,10 +38,11 @@ def with_first_drains(
 ) -> Difference:
     """Return the difference, extended by the drains that new machines cause on their Nodes.
 
-    `nodes` has the existing Nodes among `new_nodes`, by name; it is None if they were not read. A simulation
-    cannot show these drains, because it begins with a closed Node. A certain drain is added to `leaving`, and
-    one that depends on a consent, a pause or an answer to `may_drain`. A machine whose Node the controller
-    would not touch gets a warning.
+    A simulation cannot show these drains, because it begins with a closed Node. `leaving` gets the drains
+    that are certain. `may_drain` gets those that depend on a consent, a pause or a provider's answer. A
+    machine whose Node the controller would not touch gets a warning.
+
+    `nodes` has the existing Nodes among `new_nodes`, by name; it is None if they were not read.
     """
     machines = list(_first_on_node(old, new, nodes))
     if not machines:
@@ -61,6 +62,7 @@ def with_first_drains(
             conditions = []
             if refused := _refusal_of(machine, nodes):
                 warnings.append(f"{key} lends nothing: {refused.message}")
+                # Take back the join that the simulation predicts. A missing Node may still register.
                 join_reason = joining.pop(key, None)
                 if join_reason and node is None:
                     joining[key] = f"if its Node registers and consents: {join_reason}"
@@ -93,13 +95,19 @@ def _added_plain_machines(old: Fleet, new: Fleet) -> list[Machine]:
 
 
 def _first_on_node(old: Fleet, new: Fleet, nodes: Mapping[str, NodeView] | None) -> Iterator[Machine]:
-    """Yield one new machine for each Node that new machines name: the one that gets the Node, if any does."""
-    lent = {it.host_key for it in old.machines}
-    for sharing in by_node(_added_plain_machines(old, new)):
-        if nodes is not None and sharing[0].view.intent.in_own_cluster:
-            yield min(sharing, key=lambda it: _refusal_of(it, nodes) is not None)
-        elif sharing[0].host_key not in lent:  # else the comparison knows the state of the Node
-            yield sharing[0]
+    """Yield one new machine for each Node that new machines name.
+
+    If the Node was read, that is the first machine that may touch it; without such a machine, the first.
+    An unread Node that an old machine lends is skipped: the simulation of the old fleet covers its state.
+    """
+    old_hosts = {it.host_key for it in old.machines}
+    for machines_of_node in by_node(_added_plain_machines(old, new)):
+        first = machines_of_node[0]
+        if nodes is not None and first.view.intent.in_own_cluster:
+            permitted = (it for it in machines_of_node if _refusal_of(it, nodes) is None)
+            yield next(permitted, first)
+        elif first.host_key not in old_hosts:
+            yield first
 
 
 def _explanations(fleet: Fleet, at: datetime) -> dict[str, Explanation]:
@@ -125,6 +133,7 @@ def _refusal_of(machine: Machine, nodes: Mapping[str, NodeView]) -> Refusal | No
 
 def _would_drain(machine: Machine, explanation: Explanation, node: NodeView | None) -> bool:
     """Whether the new machine would drain its Node now. A `node` of None is assumed to be open."""
+    # With `awayFor`, even a wanted Node is drained first: its agent has not reported an absence yet.
     if explanation.target.up and machine.view.intent.away_for is None:
         return False
     if node is None:
@@ -149,7 +158,7 @@ def _delay_clauses(machine: Machine, explanation: Explanation) -> list[str]:
 def _drain_message(machine: Machine, explanation: Explanation) -> str:
     """Return the text for `5spot diff` that a new machine's Node is drained, and why."""
     intent = machine.view.intent
-    # Without the name, the machines of a floor share one line.
+    # Omit a Node name that equals the machine's, so that the diff can show many machines in one line.
     node = "the Node" if intent.node_name == machine.view.metadata.name else f"Node {intent.node_name}"
     effect = f"{node} is drained by deleting its pods at once" if intent.kill_switch else f"{node} is drained"
     why = (

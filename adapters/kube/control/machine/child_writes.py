@@ -182,7 +182,8 @@ class ChildWrites:
             if error.kind_not_served:
                 raise
         except Throttled as error:
-            if not error.cause:
+            is_blocked_by_budget = bool(error.cause)  # otherwise the server is overloaded
+            if not is_blocked_by_budget:
                 self.metrics.evicted(FAILED)
                 raise
             self.metrics.evicted(BLOCKED)
@@ -201,7 +202,8 @@ class ChildWrites:
             or annotations.get(RECLAIM_REQUESTED_AT) != action.requested_at
         ):
             return
-        # Remove only the request that was handled. A newer one has another time, and then the test fails.
+        # The cache may be stale. If the Node has a newer request, the patch's `test` operations fail, and
+        # the server removes nothing.
         request = {_annotation(key): annotations[key] for key in act.NO_REQUEST if key in annotations}
         tested = {"/metadata/uid": action.node.uid, **request}
         patch = [{"op": "test", "path": path, "value": value} for path, value in tested.items()]

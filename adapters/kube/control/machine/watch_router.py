@@ -121,13 +121,13 @@ class WatchRouter:
         if (view := self._views.get(key)) is None:
             return Urgency.ROUTINE
         node = self.node_of(view)
-        created, released = self._capi_machine(view)
+        is_capi_in_use, is_capi_released = self._capi_machine_state(view)
         return urgency_of(
             self.hosts.with_kill_switch(view),
             node,
             changed=changed,
-            created=created,
-            released=released,
+            created=is_capi_in_use,
+            released=is_capi_released,
             provider=self._provider(view),
         )
 
@@ -140,7 +140,7 @@ class WatchRouter:
         return value_of(providers.get(view.metadata.namespace, schedule.name))
 
     def node_of(self, view: MachineView) -> NodeView | None:
-        """Return the machine's Node. While status cannot be written, only the CAPI Machine may name it."""
+        """Return the machine's Node from the cache of its cluster; None if it is not known."""
         child = self.children.get(child_key(view))
         machines = self._capi_machines(view)
         if not isinstance(child, Child):
@@ -148,8 +148,10 @@ class WatchRouter:
         way = way_of(view)
         if (node := way.recorded_node(view, child)) is not None or machines is None:
             return node
+        # Status may lack the Node because it could not be written. The CAPI Machine still names the Node.
         capi = value_of(machines.get(view.metadata.namespace, view.metadata.name))
-        return value_of(way.find_nodes(view, capi, child, "")[0])
+        present_node, _left_over_node = way.find_nodes(view, capi, child, "")
+        return value_of(present_node)
 
     def _needs_access(self, key: str) -> bool:
         """Return whether a machine still has a host to give back, or a Node to clean up.
@@ -164,7 +166,7 @@ class WatchRouter:
     def _capi_machines(self, view: MachineView) -> Reflector[Known[CapiMachineView]] | None:
         """Return the cache of CAPI Machines; None if this machine is not lent through Cluster API.
 
-        A CAPI Machine of the same name would then be left over from an earlier machine.
+        A plain machine must not use the cache: a CAPI Machine with its name belongs to an earlier machine.
         """
         return self.watches.reflector(CAPI_MACHINES) if way_of(view).has_objects else None
 
@@ -184,7 +186,7 @@ class WatchRouter:
         found = value_of(hosts.get(meta.namespace, meta.name)) if hosts is not None else None
         return found.host if found is not None else ""
 
-    def _capi_machine(self, view: MachineView) -> tuple[bool, bool]:
+    def _capi_machine_state(self, view: MachineView) -> tuple[bool, bool]:
         """Return two flags: whether the CAPI Machine is in use, and whether it is released.
 
         It is released if its deletion was seen, or if it leaves without a drain. Any other one that exists is
@@ -208,7 +210,9 @@ class WatchRouter:
         if stream == MACHINES:
             self._machine_changed(f"{namespace}/{name}", new)
         elif stream.label is not None:
-            # If the label has changed, requeue both machines. An unreadable object has none: use its name.
+            # The object belongs to a ScheduledMachine, which its label `stream.label` names. If the label has
+            # changed, requeue the old and the new machine. An unreadable object shows no labels, so also try
+            # the object's own name.
             views = [found.value for found in (old, new) if isinstance(found, Present)]
             names = {view.metadata.labels.get(stream.label) for view in views} | {name}
             keys = {f"{namespace}/{named}" for named in names if named}
@@ -231,7 +235,7 @@ class WatchRouter:
             return
         view = value_of(new)
         before = self._views.get(key)
-        if view is None:
+        if view is None:  # the object exists, but cannot be decoded
             self._views.pop(key, None)
             return
         if before is not None and before.metadata.uid != view.metadata.uid:
@@ -240,12 +244,14 @@ class WatchRouter:
             self.rewrites.pop(key, None)
         memory = self._memory.get(key)
         if memory is not None and memory.pruned is not None:
+            # Put back the status fields that the API server has dropped because its CRD is too old.
             view = attrs.evolve(view, status=memory.pruned.restore(view.status))
         self._views[key] = view
         self._metrics.expect_machine(view)
         self._slots.seen(view)
         self._index(key, view)
-        # A machine with a status that is new to this process has a low priority, so a start delays no change.
+        # After a start, every machine arrives here for the first time. Those that have a phase already count
+        # as unchanged, and get a low priority, so that they do not delay real changes.
         changed = before is not None or view.status.phase is None
         self._loop.enqueue([key], self.urgency(key, changed=changed))
 
@@ -294,13 +300,14 @@ class WatchRouter:
         self, child: ChildKey, stream: WatchSpec[Any], of: Key, old: Known[Any] | None, new: Known[Any] | None
     ) -> None:
         """Requeue the machines that have, or had, the Node of a changed Node, pod or agent's ConfigMap."""
+        _namespace, object_name = of
         if stream == AGENT_CONFIGS:
-            names = {of[1].removeprefix(AGENT_CONFIG_PREFIX)}
+            names = {object_name.removeprefix(AGENT_CONFIG_PREFIX)}
         elif stream != NODES:
-            # The stream has the pods of one Node, which its field selector names last.
+            # The stream has the pods of one Node. Its field selector ends with `=` and that Node's name.
             names = {(stream.fields or "").rpartition("=")[2]}
         else:
             views = [found.value for found in (old, new) if isinstance(found, Present)]
-            names = {of[1]}.union(*(lookup_keys_of(view) for view in views))
+            names = {object_name}.union(*(lookup_keys_of(view) for view in views))
         for name in names - {""}:
             self._loop.enqueue(self._by_node.of((child, name)))

@@ -198,7 +198,8 @@ class ProviderController:
     def _logic_of_known(self, namespace: str, reference: ScheduleReference) -> Logic | None:
         """Return the parsed spec of another provider of this kind; None if it is missing or invalid.
 
-        It comes from the controller's own cache, which is newer than the stream of members.
+        A composite needs this for a member of its own kind. The separate watch of the members may lag behind,
+        so the spec comes from this controller's own cache.
         """
         known = self._known.get(f"{namespace}/{reference.name}")
         return known.logic if known is not None and not isinstance(known.logic, InvalidSpec) else None
@@ -237,7 +238,7 @@ class ProviderController:
             resource_version=str(found.get("resourceVersion") or ""),
             generation=int(found.get("generation") or 0),
         )
-        # The same name may come back as another object with the same generation.
+        # Compare the uid, too: a provider that is deleted and created again may have the same generation.
         same = before is not None and (before.metadata.uid, before.metadata.generation) == (
             metadata.uid,
             metadata.generation,
@@ -273,13 +274,15 @@ class ProviderController:
         """
         known = self._known[key]
         if self._members.pending(key):
-            # The first answer requeues this object, but a failure to get it does not. So check again later.
+            # The first list of the members requeues this provider, but a failed list does not. So poll.
             return Result(Progress.WAITING, at=(self._clock.monotonic() + _MEMBER_CHECK_INTERVAL,))
         stored = known.status
         meta = known.metadata
-        if (unconfirmed := self._unconfirmed.get(key)) is not None and unconfirmed[1].status == stored:
-            # The write whose response was lost has been applied.
-            self._report(key, meta, *self._unconfirmed.pop(key))
+        if key in self._unconfirmed:
+            status_before, sent = self._unconfirmed[key]
+            if sent.status == stored:  # the write whose response was lost has been applied
+                del self._unconfirmed[key]
+                self._report(key, meta, status_before, sent)
         made = publish(
             known.logic,
             self._members.of(meta.namespace),

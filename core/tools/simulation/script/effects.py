@@ -93,9 +93,11 @@ def edited_hosts(machine: MachineView, events: Iterable[ScriptEvent]) -> Iterato
     machines share a host.
     """
     for event in events:
-        if any(field.endswith("Spec") or field == "node" for field in map(str, event.spec)):
+        # The embedded objects are `bootstrapSpec` and `infrastructureSpec`.
+        may_change_host = any(field.endswith("Spec") or field == "node" for field in map(str, event.spec))
+        if may_change_host:
             yield machine.host
-            with contextlib.suppress(InvalidSpec):  # the run reports it
+            with contextlib.suppress(InvalidSpec):  # the simulation reports a refused edit later
                 machine = _edited_machine(machine, event)
             yield machine.host
 
@@ -118,7 +120,8 @@ def _edited_machine(machine: MachineView, event: ScriptEvent) -> MachineView:
         raise problems[0]
     metadata = attrs.evolve(meta, generation=meta.generation + 1)
     view = read_machine(new, kind=kind)
-    # Host and Node of a representative are placeholders.
+    # A machine that is simulated for a whole group has placeholders as its host and its Node's name. Keep
+    # the name, and keep the host unless the edit has changed it.
     intent = attrs.evolve(view.intent, node_name=machine.intent.node_name)
     host = machine.host if spec is not None and view.host == host_of(spec) else view.host
     return attrs.evolve(view, metadata=metadata, intent=intent, status=machine.status, host=host)
@@ -161,4 +164,4 @@ def change_provider(simulated: SimulatedProvider, event: ScriptEvent) -> None:
             return  # events of machines
         case _:
             assert_never(event.verb)
-    simulated.disturbed = True
+    simulated.disturbed = True  # so that the provider's next update counts as a change
