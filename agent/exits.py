@@ -15,9 +15,10 @@ SETTINGS: Final = {"help_option_names": ["-h", "--help"]}
 def execute(commands: click.Group) -> None:
     """Run the command in this process's arguments, and turn its errors into a message and an exit status.
 
-    The status is 0 for success, 1 for a failure, and 2 for wrong usage.
+    The status is 0 for success, 1 for a failure, 2 for wrong usage, and 130 after Ctrl-C.
     """
-    # After a closed pipe, click exits with 1, and replaces the stream with one that hides the error.
+    # Keep the real stream for `_flush`. If the reader closes the pipe, click exits with 1, and replaces
+    # `sys.stdout` with a wrapper that hides the error.
     output = sys.stdout
     try:
         commands(prog_name="5spot-agent", standalone_mode=False)

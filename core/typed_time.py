@@ -145,6 +145,7 @@ class TypedTime:
         day = after.astimezone(place).date()
         while True:
             weekday_matches = self.weekday in (None, day.weekday())
+            # A clock change may repeat the time on this day, so compare the later of its two instants.
             if weekday_matches and max(self._instants_by_fold(day, place)) > after:
                 return day
             day += _DAY
@@ -155,8 +156,10 @@ class TypedTime:
         They differ only if a clock change skips or repeats that time.
         """
         local = datetime.combine(day, time(), place) + (self.clock or timedelta())
-        # A day has one beginning, even if the clock changes at midnight.
-        return local.astimezone(UTC), local.replace(fold=int(self.clock is not None)).astimezone(UTC)
+        # Without a time of day, the text means the start of the day. That is one instant, even if the clock
+        # changes at midnight, so both results then have `fold=0`.
+        second_fold = 0 if self.clock is None else 1
+        return local.astimezone(UTC), local.replace(fold=second_fold).astimezone(UTC)
 
 
 def parse_span(text: str) -> timedelta:
@@ -238,7 +241,7 @@ def _matched_time_of_day(match: re.Match[str]) -> timedelta:
         seconds=int(match["second"] or 0),
         microseconds=int((match["fraction"] or "").ljust(6, "0")[:6]),
     )
-    if clock >= _DAY + timedelta(seconds=1):
+    if clock >= _DAY + timedelta(seconds=1):  # 24:00:00 may have a fraction of a second
         raise InvalidSpec("", match.string, "write a time of day from 00:00 to 24:00")
     return clock
 

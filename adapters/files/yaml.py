@@ -60,6 +60,7 @@ class Source:
 
     def line_of(self, field: str) -> int:
         """Return the line of a field like `spec.windows[0].start`, or of its nearest parent in the text."""
+        # The module `json` reports no lines. So the first call for a JSON document parses it again as YAML.
         if text := self.json_text:
             self.json_text = b""
             with suppress(Unreadable):  # JSON that is not YAML, for example with escaped surrogate pairs
@@ -134,7 +135,8 @@ def _try_json(text: bytes, line: int, file: _File) -> Any:
         return None
     with suppress(ValueError, RecursionError):
         if len(text) > PIECE and not text.isascii():
-            _read_json(text.decode("latin-1"))  # It finds the same faults with a quarter of the memory.
+            # Check a large text first as Latin-1: that raises the same errors with a quarter of the memory.
+            _read_json(text.decode("latin-1"))
         value = _read_json(text.decode())
         if estimated_values <= MAX_VALUES or not _has_huge_object(value):
             return value
@@ -188,6 +190,7 @@ def _read_json(text: str) -> Any:
     Raises:
         ValueError: the text is not JSON, has a key twice, nests too deep, or has half of a surrogate pair.
     """
+    # `parse_constant=int` raises ValueError for NaN and Infinity, which `json` would otherwise accept.
     value = json.loads(
         text, object_pairs_hook=_mapping_without_duplicates, parse_float=read_float, parse_constant=int
     )
@@ -272,7 +275,7 @@ class _Document:
             raise self._too_deep(event)
         else:
             value, layout = self._read_mapping(row) if kind is MappingStartEvent else self._read_list(row)
-            layout = self._file.layouts.setdefault(layout, layout)
+            layout = self._file.layouts.setdefault(layout, layout)  # share equal layouts, to save memory
         if anchor is not None:
             self._anchors[anchor] = value
         return value, layout

@@ -184,9 +184,10 @@ def _changed_files(
 
 
 def _is_installed(program: bytes) -> bool:
+    """Whether PROGRAM has this content, and is a regular file of root with the mode 755."""
     if read_file(PROGRAM) != program:
         return False
-    # A link, or a copy that belongs to a user, may have the right content.
+    # The right content is not enough: a link, or a file that belongs to a user, has to be replaced.
     status = PROGRAM.lstat()
     return status.st_uid == 0 and status.st_mode == stat.S_IFREG | 0o755
 
@@ -217,11 +218,12 @@ def _try_archive(path: Path, *, may_wait: bool) -> str:
 
 
 def _error_summary(stderr: bytes) -> str:
+    """Return, as one line, the part of the new agent's standard error that says why it has failed."""
     lines = stderr.decode(errors="replace").strip().splitlines()
-    # The cause ends a traceback, but the shell and the loader print it before the launcher's message.
     if b"Traceback" in stderr:
-        relevant = lines[-1:]
+        relevant = lines[-1:]  # the exception
     else:
+        # Keep several lines: the shell or the dynamic loader prints the cause before the launcher's message.
         distinct = list(dict.fromkeys(lines))
         relevant = distinct[-_MOST_LINES:]
     return "; ".join(line.removeprefix("Error: ") for line in relevant)
@@ -289,9 +291,9 @@ def _switch_back(files: FileSet, outdated: Sequence[Path], before: Mapping[Path,
 def _delete_unused_state(*, follows: bool, owner_first: bool) -> None:
     """Delete what earlier installations have left, and the present one does not use.
 
-    `follows` says that the agent follows its machine's spec, and so needs its stored copy of the last list of
-    programs. `owner_first` says that this service is installed. Without the agent's unit, the owner's stored
-    keep is deleted, too.
+    `follows` says that the agent gets its list of programs from its machine's spec, and so needs the stored
+    copy of that list. `owner_first` says that the service `owner-first` is installed, and needs its folder
+    STATE. If the agent's unit is gone, the owner's stored keep is deleted, too.
     """
     if not follows:
         with contextlib.suppress(OSError):
@@ -322,7 +324,7 @@ def _interruptible() -> Iterator[None]:
     before = {number: signal.getsignal(number) for number in _INTERRUPTS}
     try:
         for number, handler in before.items():
-            # For example under nohup.
+            # A signal that is ignored already stays so, such as SIGHUP under nohup.
             if handler != signal.SIG_IGN:
                 signal.signal(number, interrupt)
         yield

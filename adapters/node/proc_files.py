@@ -70,7 +70,8 @@ class ProcessFiles:
     def stat_or_none(self) -> Stat | None:
         """Return the fields of `stat`; None if the process has ended, or if the read hangs.
 
-        Such a read waits for an exec, and the kernel announces the process when that exec ends.
+        A read that hangs waits for the process's exec. It is safe to skip the process then, because the
+        kernel announces it when the exec ends.
         """
         try:
             return self.stat()
@@ -109,15 +110,15 @@ class ProcessFiles:
             return []
 
     def _memory_read_limit(self) -> int:
-        """Return the number of waiting reads at which no read of this process's memory begins any more.
+        """Return a limit: this process's memory is read only while fewer reads than that are in flight.
 
-        Each read that hangs occupies one of a limited number of threads. So as more reads wait, blocked
-        processes are given up first, then those that already ran when LIMIT_OLD was reached. The last threads
-        stay free for programs that the owner starts now.
+        Each read that hangs occupies one of a limited number of threads. A process in uninterruptible sleep
+        has the lowest limit, LIMIT_BLOCKED. A process that already ran when the reads reached LIMIT_OLD has
+        LIMIT_OLD. So the last threads, up to LIMIT_NEW, stay free for programs that the owner starts now.
         """
         waiting_reads = count_reads_in_flight()
         if waiting_reads < LIMIT_OLD:
-            _OLD_PIDS.pop(self.root, None)
+            _OLD_PIDS.pop(self.root, None)  # list the old processes anew when LIMIT_OLD is next reached
         elif self.pid in self._old_pids():
             return LIMIT_OLD
         if waiting_reads >= LIMIT_BLOCKED and self._is_blocked():
@@ -197,8 +198,8 @@ def _read_and_close(descriptor: int) -> bytes:
 def _reraise_if_exhausted(error: OSError) -> None:
     """Raise the error again if the agent itself has run out of descriptors or memory.
 
-    Callers take other errors for a process that has ended. With these errors, the agent would then match
-    nothing.
+    Callers treat any other error as a process that has ended. If they did so here, every process would seem
+    to have ended, and the agent would miss the owner's programs.
     """
     if error.errno in _EXHAUSTED:
         raise error

@@ -33,7 +33,7 @@ class Sysctls:
         self._kubelet_stat_path = ""
 
     def enforce(self) -> Values:
-        """Restore the sysctls that a kubelet has set if it has gone, and return the written values.
+        """If no kubelet runs any more, restore the sysctls that it has set. Return the written values.
 
         The service calls this periodically, which also records the original values. Raise FivespotError if
         the kernel refuses a value.
@@ -51,18 +51,20 @@ class Sysctls:
         return self._apply(is_stopping=True, pods_run=pods_run)
 
     def _apply(self, *, is_stopping: bool, pods_run: bool) -> Values:
-        """Record the originals when a kubelet has set its values, and restore them unless it runs pods.
+        """Record the sysctls' original values once a kubelet has changed them, and restore them after a loan.
 
-        Return the written values. If the service `is_stopping`, the originals are not kept. If the values
-        before the kubelet's were never seen, those of a boot count as the originals.
+        Nothing is restored while `pods_run` is true and a kubelet runs. If the service `is_stopping`, the
+        stored originals are dropped. Return the written values.
         """
         current = self._read_current()
         originals = self._originals.values
-        # The kubelet sets all three. One alone is the owner's choice, such as overcommit for Redis.
-        if current != OF_KUBELET:
+        # A kubelet sets all three sysctls. If only some match, the owner has set them, as for Redis.
+        has_kubelet_values = current == OF_KUBELET
+        if not has_kubelet_values:
             if not originals:
                 self._values_before_kubelet = current
         elif current != self._last_reading and self._are_writable():
+            # A kubelet has just set its values. The boot values count only if no earlier ones were seen.
             originals = {**self._boot_values(), **self._values_before_kubelet, **originals}
         self._last_reading = current
         if not originals:
@@ -95,7 +97,7 @@ class Sysctls:
         files = {file.name: file for name in _FOLDERS for file in (root / name).glob("sysctl.d/*.conf")}
         ordered = [files[name] for name in sorted(files)]
         if "99-sysctl.conf" not in files:
-            # Most distributions link this name to the file.
+            # On most distributions, 99-sysctl.conf is a link to this file, which is then listed already.
             ordered.append(root / "etc/sysctl.conf")
         return configured(
             kernel_text(root / f"boot/config-{os.uname().release}"),

@@ -68,6 +68,7 @@ class Agents(Worker):
             return
         with contextlib.suppress(NotFound, InvalidConfig):
             if annotations := agent_writes(read_agent_config(config_map), node, owner, now):
-                # A stale Node may look lent, or show an earlier question.
+                # With uid and resourceVersion, the patch fails if the cached Node is stale. Such a Node may
+                # still look lent, or have an earlier `wanted-until`.
                 meta = {"uid": node.uid, "resourceVersion": node.resource_version, "annotations": annotations}
                 await self._child.merge_patch(NODES, None, name, {"metadata": meta})

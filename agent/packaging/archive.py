@@ -57,8 +57,8 @@ def build() -> bytes:
     with zipfile.ZipFile(output, "w") as archive:
         for name in sorted(files):
             entry = zipfile.ZipInfo(name)
-            entry.create_system = 3
-            entry.external_attr = 0o100644 << 16
+            entry.create_system = 3  # Unix, also if the archive is built on Windows
+            entry.external_attr = 0o100644 << 16  # a regular file with the mode 644
             archive.writestr(entry, files[name])
     return output.getvalue()
 
@@ -70,13 +70,14 @@ def _own_modules() -> dict[str, bytes]:
     """
     files: dict[str, bytes] = {}
     pending = [_START]
-    seen = {""}
+    seen = {""}  # the parent of a top-level package, which is no module
     while pending:
         name = pending.pop()
         if name in seen or name.startswith(_NEVER_IMPORTED):
             continue
         seen.add(name)
-        pending.append(name.rpartition(".")[0])
+        parent_package = name.rpartition(".")[0]
+        pending.append(parent_package)
         if path := _source_of(name):
             source = path.read_bytes()
             suffix = "/__init__.py" if path.stem == "__init__" else ".py"

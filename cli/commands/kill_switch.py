@@ -111,7 +111,7 @@ def command(
 
 def _why_node_stays_open(machine: MachineView) -> str:
     """Return why the controller cannot close the machine's plain Node; empty if it can, or has none."""
-    # Cluster API resets its hosts without the child cluster.
+    # Only a plain Node can stay open. Cluster API resets a host even if the child cluster is out of reach.
     return why_pods_stay(machine) if machine.intent.node_name else ""
 
 

@@ -82,7 +82,7 @@ def command(
         _print_table(with_states, outages)
         for machine in machines:
             _print_running_pods(machine)
-    # It has changed nothing, but shares the warnings of the commands that do.
+    # `echo_notes` prints the warnings of commands that change machines, so report each machine as unchanged.
     node_warnings = [
         MachineResult(machine.metadata.key, "unchanged", "", warning=outage.warning)
         for machine in machines

@@ -90,7 +90,7 @@ class View:
 
     def key(self) -> Key | None:
         """Return namespace and name of the selected machine; None if there is no machine."""
-        self.select(0)
+        self.select(0)  # move the selection back into the table if machines were deleted
         machines = self.machines()
         return machines[self.selected][0] if machines else None
 

@@ -95,7 +95,8 @@ def status_of(state: AgentState, clocks: Clocks, loan: Loan) -> list[str]:
 def _shown_node(state: AgentState) -> NodeState | None:
     """Return the Node for `status`. A plain Node that is not claimed again yet counts as unmanaged."""
     node = state.known.node
-    # A plain Node may register again with the agent's label, and then looks like one of Cluster API.
+    # A plain Node that registers again may have the agent's label before its machine claims it. It then looks
+    # like a managed Node of Cluster API, but no controller would obey a request on it.
     if node is not None and state.keeping.has_plain_node and not (node.is_plain or node.claimed):
         return attrs.evolve(node, managed=False)
     return node
@@ -106,7 +107,9 @@ def _waiting_until(state: AgentState, clocks: Clocks) -> datetime | None:
     node = state.known.node
     # A Node that has registered again gets the keep only after its machine has claimed it.
     is_unclaimed = node is not None and not node.is_plain and node.kept_until is None
-    if state.known.absence or is_unclaimed:
+    has_no_node = bool(state.known.absence)
+    if has_no_node or is_unclaimed:
+        # No Node has the keep, so it waits even if an earlier Node had it.
         return keeps.own_end(state, clocks)
     return keeps.undelivered_end(state, clocks)
 
@@ -114,7 +117,7 @@ def _waiting_until(state: AgentState, clocks: Clocks) -> datetime | None:
 def _expects_loan(state: AgentState, clocks: Clocks) -> bool:
     """Whether the host has yet to wake for an announced loan, outside the owner's keep.
 
-    Otherwise `status` says that the timer wakes the host only to read its Node.
+    If no such loan is ahead, `5spot-agent status` says that the timer wakes the host only to read its Node.
     """
     node = keeps.node_with_keep(state, clocks)
     if node is None:

@@ -13,8 +13,8 @@ from fivespot.core.api.schema import Schema, Type
 def for_type(schema: Schema, value: Any, problem: str) -> str:
     """Return the advice in the error message about a manifest's value that has the wrong type.
 
-    `problem` is the general advice, such as "write a text: quote it". If the field has bounds, the result
-    names them, so that the user's correction does not lead to the next error.
+    `problem` is the general advice, such as "write a text: quote it". If the schema says more, such as a
+    range or a list of choices, the result says that, so that the user's correction is not refused again.
     """
     form = _how_to_write(schema)
     if schema.type is Type.STRING:

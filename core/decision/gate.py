@@ -67,7 +67,7 @@ def _no_access(context: ReconcileContext) -> Obstacle | None:
     if fault is None:
         return None
     machine = context.machine
-    is_plain_node = not context.is_reset
+    is_plain_node = not context.is_reset  # only a host of Cluster API is reset after each loan
     has_taints = machine.spec is not None and bool(machine.spec.node_taints)
     if is_plain_node or machine.intent.reclaim_enabled or has_taints:
         return Obstacle(fault.reason, messages.no_access(fault.why), if_stalled=messages.RUN_DOCTOR)
@@ -75,9 +75,10 @@ def _no_access(context: ReconcileContext) -> Obstacle | None:
 
 
 def _answer_expired(context: ReconcileContext) -> Obstacle | None:
-    """Return an obstacle if the provider's active answer is past its announced end.
+    """Return an obstacle to a new loan if the provider's active answer is past its announced end.
 
-    The owner may be at the desk by then.
+    The owner may be at the desk by then. There is no obstacle if an override decides, or if the provider is a
+    third party's, which may only estimate its end.
     """
     end = announced_end(context.verdict, context.status)
     if end is None or context.now < end or context.target.decider is Decider.OVERRIDE:

@@ -53,8 +53,8 @@ def decided_by_override(status: ScheduledMachineStatus) -> bool:
 def may_lack_record(status: ScheduledMachineStatus) -> bool:
     """Whether status may have missed the start of a loan that the schedule caused.
 
-    That is possible if status records no loan, no removal, and no deciding override. A loan that an override
-    caused says nothing about the provider's answer.
+    That is possible if status records no loan, no removal, and no deciding override. If the caller then finds
+    a loan, it concludes that the provider was active. A loan that an override caused would not prove that.
     """
     return not (is_lent(status) or status.shutdown is not None or decided_by_override(status))
 
@@ -65,14 +65,18 @@ def is_let_go(machine: MachineView) -> bool:
 
 
 def is_switched_off(machine: MachineView) -> bool:
-    """Whether a machine is disabled or killed, and not lent. It needs no schedule, Cluster or kubeconfig."""
+    """Whether a machine is not lent, and is disabled or has its kill switch on.
+
+    Such a machine needs no schedule, Cluster or kubeconfig.
+    """
     return (machine.intent.kill_switch or not machine.intent.enabled) and not is_lent(machine.status)
 
 
 def is_reclaimed(machine: MachineView, node: NodeView) -> bool:
     """Whether a reclaim is in progress, or the Node of a lent host has a request that will start one.
 
-    A request counts already, because the first status of a reclaim records whether there are pods.
+    The controller lists the Node's pods for a reclaim. It has to begin at the request, because the first
+    status of the reclaim already records whether there are pods.
     """
     status = machine.status
     return reclaims.in_progress(status.reclaim) or (is_lent(status) and reclaims.is_requested(machine, node))

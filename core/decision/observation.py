@@ -524,7 +524,8 @@ def machine_named_by(node: NodeView) -> str:
         return f"{node.annotations.get(names.NODE_CLUSTER_NAMESPACE, '')}/{name}"
     if name := node.labels.get(names.K0SMOTRON_MACHINE):
         return f"/{name}"
-    # The Node of `spec.node` is never left over, even if its machine has vanished during a drain.
+    # A plain Node, which has `claimed-by`, names no machine by its cordon. Otherwise it would be cleaned up
+    # as a leftover of Cluster API if its machine vanished during a drain.
     return "" if names.CLAIMED_BY in node.annotations else node.annotations.get(names.CORDONED_BY, "")
 
 

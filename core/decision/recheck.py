@@ -10,9 +10,10 @@ _LONGEST_WAIT: Final = timedelta(minutes=10)
 
 
 def recheck_at(since: datetime, checked: datetime) -> datetime:
-    """Return when to check a fault again that began at `since`, and was last `checked` then.
+    """Return when to check a fault again. It began at `since`, and the last check was at `checked`.
 
-    The wait doubles each time, because a whole fleet may have the same fault.
+    The wait equals the fault's age, within limits, so it doubles with each check. This back-off limits the
+    load if a whole fleet has the same fault.
     """
     fault_age = checked - since
     wait = max(_SHORTEST_WAIT, min(fault_age, _LONGEST_WAIT))

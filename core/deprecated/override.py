@@ -59,7 +59,7 @@ def plan_undo(machine: MachineView, found: Mapping[Kind, Mapping[str, Any]], unr
         kind: meta for kind, meta in metadata.items() if meta.labels.get(OVERRIDE_OF) == machine.metadata.name
     }
     if current is None or current.name != name:
-        # An interrupted command has left them, or a user has set `spec.schedule` back.
+        # The override's schedules are unused: a command was interrupted, or a user has reset `spec.schedule`.
         return Undo(deletions=tuple(ours.items()))
     if COMPOSITE in ours and current.kind == COMPOSITE.name:
         match decode(found[COMPOSITE].get("spec"), CompositeSpec).first_of:

@@ -103,6 +103,7 @@ class Outcome:
             elif error is not None:
                 raise error
         self.outdated = self.outdated or outdated
+        # The failure of a required group replaces an earlier failure. That of an optional group does not.
         if first_failure is not None and (group.required or self.failed is None):
             self.failed = first_failure
         has_succeeded = first_failure is None and not outdated

@@ -46,7 +46,7 @@ def _closures_still_open(
     """Yield a closure with advice for each of its days, from `today` on, that a window reaches into."""
     for closure in closures:
         days = closure.days
-        # The other dates of a range are like its second one, or end like its last one.
+        # Only days near the ends of a range border on open days. So its first, second and last day suffice.
         for day in sorted({days.first, min(days.first + 1, days.last), days.last}):
             if today is not None and day < today:
                 continue
@@ -55,7 +55,10 @@ def _closures_still_open(
 
 
 def _holiday_closures(spec: ScheduleSpec) -> Iterator[_Closure]:
-    """Yield the first and the last day of each holiday, unless an override gives that day its own windows."""
+    """Yield the first and the last day of each holiday, unless an override gives that day its own windows.
+
+    A holiday may be a range of days. The windows of other days can reach only into its two ends.
+    """
     reopened = [
         days_of(text) for entry in spec.overrides if entry.windows is not None for text in entry.dates
     ]
@@ -91,17 +94,18 @@ def _advice_if_open(spec: ScheduleSpec, line: Line, day: int, start: int, end: i
     end = day * DAY + end
     if start >= end:
         return None
-    edge = line.after(start)
+    edge = line.after(start)  # when the schedule next opens or closes
     midnight = day * DAY
     is_open_at_start = line.state(start)
-    if is_open_at_start and line.state(midnight - 1) and line.state(midnight):
+    is_open_from_day_before = is_open_at_start and line.state(midnight - 1) and line.state(midnight)
+    if is_open_from_day_before:
         until = f" until {format_clock(edge)}" if edge is not None and edge < midnight + DAY else ""
         return (
             f"the window of the day before goes on past midnight, so {format_day(day)} is still open{until}; "
             f'to end it at midnight, give {format_day(day - 1)} an override with close: "24:00", {_OTHER_WAY}'
         )
     changes_before_end = edge is not None and edge < end
-    # On an exchange, the session of the next day is meant to begin on the evening of a holiday.
+    # An exchange's schedule gets no such advice: its next session is meant to begin on a holiday's evening.
     if isinstance(spec, TimeBasedSpec) and (is_open_at_start or changes_before_end):
         return (
             f"the window of the next day begins before midnight, so {format_day(day)} is open then; "

@@ -62,7 +62,8 @@ def lint_schedule(kind: str, spec: object, *, at: datetime | None = None) -> lis
     written: Mapping[str, Any] = without_nulls(schema_of(model), spec)
     line = line_for(checked)
     today = seconds(at) // DAY if at is not None else None
-    from_today = Days(BEGINNING if today is None else today, -BEGINNING)
+    after_every_date = -BEGINNING
+    from_today = Days(BEGINNING if today is None else today, after_every_date)
     return [
         *_lint_timezone(checked),
         *_lint_hour_ranges(checked, written),
@@ -235,7 +236,7 @@ def _lint_repeated_transitions(checked: ScheduleSpec, line: Line, at: datetime |
         _, next_change, new_offset = zone_offsets.at(changes_at)
         repeats_from = changes_at + new_offset
         repeats_until = changes_at + old_offset
-        edge = line.after(repeats_from)
+        edge = line.after(repeats_from)  # the local time at which the schedule next opens or closes
         if edge is not None and edge < repeats_until:
             text = (
                 f"at {format_instant(from_seconds(changes_at))} the clock in {checked.timezone} goes back, "

@@ -24,14 +24,18 @@ def hidden_file_problem(kubeconfigs: Sequence[str], text: bytes | None) -> str:
 
 
 def _needed_files(kubeconfigs: Sequence[str], text: bytes | None) -> Iterator[tuple[str, str, str]]:
-    """Yield each file that the service needs: its path, its description, and the remedy if it is hidden."""
+    """Yield each file that the service needs: its path, its description, and the remedy if it is hidden.
+
+    `text` is the content that `install` will write to the program list CONFIG; None if it writes no list.
+    """
     for path in kubeconfigs:
         remedy = f"copy it to a folder such as {CONFIG.parent}, and name the copy"
         yield path, f"the kubeconfig {path}", f"{remedy} with --kubeconfig"
         for field, named in _named_files(path):
             yield named, f"{named}, the {field} of {path}", f"{remedy} in the kubeconfig"
     if text is not None:
-        # `install` replaces a link only if the content changes.
+        # CONFIG may be a link into a hidden folder. If its content changes, `install` replaces the link by a
+        # file, so only the folder has to be checked.
         list_path = CONFIG if read_file(CONFIG) == text else CONFIG.parent
         yield str(list_path), f"the list {CONFIG}", "replace the link by a copy"
 
@@ -48,7 +52,7 @@ def _named_files(kubeconfig: str) -> Iterator[tuple[str, str]]:
         cluster = merged.clusters.get(context.text("cluster"), Entry())
         user = merged.users.get(context.text("user"), Entry())
         fields = {"certificate-authority": cluster, "client-certificate": user, "client-key": user}
-        # Without its file, the agent uses the token itself.
+        # If the kubeconfig also has an inline token, the agent can do without the token file.
         if not user.text("token"):
             fields["tokenFile"] = user
         for field, entry in fields.items():
@@ -57,8 +61,8 @@ def _named_files(kubeconfig: str) -> Iterator[tuple[str, str]]:
 
 
 def _hiding_folder(path: str) -> str:
-    """Return the hidden folder through which a path leads, also by links; empty if there is none."""
+    """Return the folder that systemd hides and through which `path` leads, also by links; else empty."""
     visited: list[bytes] = []
-    real_path(os.fsencode(path), b"", visited.append)
-    # /home may be a link to /var/home.
+    real_path(os.fsencode(path), root=b"", visit=visited.append)  # collect each folder on the way
+    # Resolve the hidden folders, too: /home may be a link to /var/home.
     return next((folder for folder in HIDDEN_FOLDERS if real_path(os.fsencode(folder), b"") in visited), "")

@@ -22,8 +22,8 @@ def host_clocks() -> Clocks:
 def send_ticks(store: StateStore, scheduled: SimpleQueue[ScheduleTick]) -> NoReturn:
     """Send a `Tick` event now, and then at the time that was scheduled last, so that timed rules run.
 
-    After a tick, the next one comes within `_LONGEST_WAIT` unless another time is scheduled. So a sleep lock
-    also ends if all other threads hang.
+    After a tick, the next one comes within `_LONGEST_WAIT` unless `scheduled` brings another time. So even if
+    all other threads hang, the rule still runs that lets the host sleep again.
     """
     next_tick_at = 0.0
     while True:

@@ -17,13 +17,14 @@ class Earlier(NamedTuple):
     def hit_for(self, facts: ProcessFacts) -> Hit | None:
         """Return the earlier hit if it still applies to the process that has this pid now; else None.
 
-        A launcher still counts after it has executed another program. A hit on a process title does not last:
-        sshd changes its title back when the last terminal of a connection closes.
+        A hit is a match of a listed program. It lasts even after the process has executed another program, as
+        a launcher does. But a hit on the command line does not last while the program is the same: the
+        process may rewrite that line, as sshd does when the last terminal of a connection closes.
         """
         if facts.started != self.started:
             return None  # the pid was reused
         if facts.hangs:
-            return self.hit  # the present title is unknown
+            return self.hit  # the present command line cannot be read
         is_same_program = (facts.exe, facts.comm) == (self.exe, self.comm)
         if self.hit.field is Field.ARGV and is_same_program:
             return None

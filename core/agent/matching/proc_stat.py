@@ -68,10 +68,10 @@ def parse_stat(text: bytes) -> Stat | None:
 def is_orphan_of(ended: ProcessFacts, other: Stat, parent: Stat | None) -> bool:
     """Whether an ended process seems to have started the younger process `other`, whose parent is `parent`.
 
-    The kernel gives an orphan to init or to the user's service manager. These are in another session.
-    A listed launcher that has ended still needs the host if it has left such a child.
+    If a listed launcher has ended but has left such a child, the owner still needs the host.
     """
     if other.ppid == ended.pid:
         return True
+    # An orphan keeps its process group. Its new parent, init or a service manager, is in another session.
     is_adopted = parent is not None and parent.session != other.session
     return is_adopted and other.group == ended.group

@@ -109,7 +109,10 @@ def is_of_kubernetes(comm: bytes, state: str, cgroup: bytes) -> bool:
 
 
 def has_v1_hierarchy(text: bytes) -> bool:
-    """Whether the text of /proc/PID/cgroup has lines of cgroup v1. For an exiting process, they show `/`."""
+    """Whether the text of /proc/PID/cgroup has lines of cgroup v1. The line of v2 begins with `0::`.
+
+    The lines of v1 show the path `/` for an exiting process, and so no longer tell whether it is in a pod.
+    """
     return any(not line.startswith(b"0::") for line in text.splitlines())
 
 
@@ -195,13 +198,14 @@ def is_agent(facts: ProcessFacts, itself: Itself) -> bool:
     """Whether a process belongs to the agent, and so never counts as the owner's.
 
     That is the agent itself, its threads, ancestors and descendants, and all that share its cgroup or
-    executable. The other commands of the archive run in a Python that the owner uses too. They are recognized
-    by the argument `-X5spot-agent`, or by their process name.
+    executable. Other commands, such as `5spot-agent status`, may run in a Python that the owner uses too. So
+    they are recognized by the argument `-X5spot-agent`, or by their process name.
     """
     if (facts.pid, facts.started) in itself.family:
         return True
     ancestors = facts.lineage or (facts.ppid,)
-    if itself.pid != 0 and itself.pid in ancestors:
+    has_pid_in_this_namespace = itself.pid != 0
+    if has_pid_in_this_namespace and itself.pid in ancestors:
         return True
     if itself.cgroup is not None and facts.cgroup == itself.cgroup:
         return True

@@ -219,7 +219,10 @@ def _parse_option(grammar: Grammar, argv: tuple[bytes, ...], index: int) -> Star
 
 
 def _parse_joined_letters(grammar: Grammar, argv: tuple[bytes, ...], index: int) -> Started | int:
-    """Parse one or more single-letter options, such as `-Im`. The result is as for `_parse_option`."""
+    """Parse one or more single-letter options, such as `-Im`, in `argv[index]`.
+
+    Return what they make the interpreter run, else the index of the next argument that is not their value.
+    """
     argument = argv[index]
     dash_or_plus = argument[:1]
     next_index = index + 1
@@ -233,9 +236,9 @@ def _parse_joined_letters(grammar: Grammar, argv: tuple[bytes, ...], index: int)
         if option in grammar.values:
             if not grammar.next_only:
                 return next_index if attached_value else next_index + 1
-            next_index += 1
+            next_index += 1  # a shell takes the value from the next argument, and reads further letters
         if option in grammar.attached:
-            break
+            break  # the remaining letters are this option's value
     return next_index
 
 

@@ -110,8 +110,8 @@ def answer_to_until(loan: Loan, zone: tzinfo | None = None) -> CommandReply:
 def has_nothing_to_keep(loan: Loan, *, was_kept: bool) -> bool:
     """Whether `--until` has no effect, because the host is in no cluster.
 
-    This is False if the host `was_kept` before: its Node will register again.
-    The caller then cancels the keep.
+    If so, the caller cancels the keep. A host that `was_kept` before this command gives False even without a
+    Node, because its Node will register again.
     """
     return loan.node is None and loan.is_settled and not was_kept
 
@@ -123,9 +123,11 @@ def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> Co
     has not reached the Node. The lines also say what else keeps the host from being lent.
     """
     causes = hold_and_presence_lines(loan)
-    if loan.waiting_until is not None:
+    has_not_reached_node = loan.waiting_until is not None
+    if has_not_reached_node:
         return CommandReply(ok=False, lines=[lent_line(loan), *keep_lines(loan, zone), *causes])
-    if before.is_kept or before.waiting_until is not None:
+    had_keep = before.is_kept or before.waiting_until is not None
+    if had_keep:
         done = "You no longer keep this machine."
         if not causes:
             done += " It may be lent by its schedule."
@@ -137,10 +139,12 @@ def answer_to_cancel(before: Loan, loan: Loan, zone: tzinfo | None = None) -> Co
 
 def _opening_lines(loan: Loan, zone: tzinfo | None) -> list[str]:
     """Return the first lines of a reply: whether the machine is lent, or how far the request is."""
-    if loan.problem or loan.runs_kubernetes:
+    is_node_uncertain = loan.problem or loan.runs_kubernetes
+    if is_node_uncertain:
         return [lent_line(loan), *request_lines(loan, zone)]
     if loan.node is None or loan.is_idle:
         return [lent_line(loan)]
-    if not loan.node.requested or loan.overdue_since is not None or loan.is_unmanaged:
+    is_request_on_course = loan.node.requested and loan.overdue_since is None and not loan.is_unmanaged
+    if not is_request_on_course:
         return list(request_lines(loan, zone))
     return [_DELIVERED] if loan.node.labelled else [_DELIVERED, _MAY_BE_IGNORED]

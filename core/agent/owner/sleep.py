@@ -93,8 +93,8 @@ def is_due(since: datetime | None, lid: Lid, now: datetime) -> bool:
 def has_to_suspend(lid: Lid, sessions: Collection[Session]) -> bool:
     """Whether the agent itself has to suspend the host, to make up for a prevented suspend.
 
-    It does not if logind handles the lid, if a person uses the host, or if there is no desktop or greeter
-    that would have asked for a suspend.
+    With a closed lid, it has to if the desktop handles the lid: a desktop asks only once, but logind retries.
+    Otherwise it has to if the owner is away, and a desktop or login screen would have asked for a suspend.
     """
     if lid.wants_sleep:
         return lid is Lid.CLOSED_FOR_DESKTOP

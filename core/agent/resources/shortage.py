@@ -32,9 +32,11 @@ class Shortage:
 def is_tight(room: Room, pods: MemoryUsage, before: Shortage) -> bool:
     """Whether memory is so short that pods may have to end, and the caller has to read the size of each pod.
 
-    `before` is the last shortage. It counts until the memory that it `needed` is free.
+    That is so if less than `room.floor` bytes are left before pods must end. While the last shortage,
+    `before`, lasts, the threshold is at least the bytes that it `needed`.
     """
-    return room.spare(pods) - room.margin < max(before.needed, room.floor)
+    growth_until_pods_must_end = room.spare(pods) - room.margin
+    return growth_until_pods_must_end < max(before.needed, room.floor)
 
 
 def give_way(
@@ -61,13 +63,15 @@ def give_way(
     spare = room.spare(pods)
     borrowed = {uid: size for uid, size in sizes.items() if uid not in own}
     named = {uid: until for uid, until in before.named.items() if now < until and uid not in own}
+    # `spare` is what the pods may still take before the reserve. Naming begins `room.margin` bytes earlier.
     to_name = _choose_pods_to_shrink(borrowed, missing=room.margin - spare, keep=room.floor, first=named)
     to_limit = _choose_pods_to_shrink(borrowed, missing=-spare, keep=room.floor, first=named)
     for uid in to_name | to_limit:
         seconds = _LASTS if uid in to_limit else _CALM
         named[uid] = max(named.get(uid, 0), now + seconds)
 
-    # The owner's swap does not count against the Node's own pods: they live while the host has memory.
+    # The Node's own pods may stay while the host has free memory. So `free` is used here, and not `spare`,
+    # which also subtracts what the owner's programs have in swap.
     own_sizes = {uid: size for uid, size in sizes.items() if uid in own}
     free = room.size - room.usage.held
     freed_by_borrowers = sum(borrowed[uid] for uid in to_limit)
@@ -83,12 +87,15 @@ def give_way(
 def _extend_or_end(
     shortage: Shortage, room: Room, now: float, *, held: int, spare: int, pods_must_end: bool
 ) -> Shortage:
-    """Return the shortage with its new end. It outlasts the need, so that no new pod takes the memory.
+    """Return the shortage with its new end time, and the bytes for borrowers that end it early (`needed`).
 
-    The borrowers' pods hold `held` bytes, and may grow by `spare`.
+    A shortage lasts `_LASTS` seconds after memory was last short, so that no new pod takes the freed memory.
+    Once the `needed` bytes are there, it ends within `_CALM`. The borrowers' pods hold `held` bytes, and may
+    grow by `spare`. `room.floor` is what they may always keep.
     """
     left_for_borrowers = held + spare - room.margin
     if pods_must_end or left_for_borrowers < room.floor:
+        # The same pods have to fit again, with half a margin to spare.
         needed = max(held, room.floor) + room.margin // 2
         return attrs.evolve(shortage, needed=max(shortage.needed, needed), until=now + _LASTS)
     if now >= shortage.until:
@@ -101,10 +108,11 @@ def _extend_or_end(
 def _choose_pods_to_shrink(
     sizes: Mapping[str, int], missing: int, keep: int, first: Collection[str]
 ) -> dict[str, int]:
-    """Choose the fewest pods whose end frees `missing` bytes. Return the bytes that each could keep, by uid.
+    """Choose pods, largest first, whose end frees `missing` bytes. Return the bytes that each could keep.
 
-    All pods together may keep `keep` bytes. The pods in `first` are chosen first: a pod that is ending has
-    shrunk, and otherwise a second pod would be ended for the same memory.
+    `sizes` and the result are by uid. `missing` is reduced so that all pods together may keep `keep` bytes.
+    The pods in `first` were chosen earlier, and come before the others. Such a pod shrinks as it ends, so by
+    size alone a second pod would be ended for the same memory.
     """
     new_sizes = {}
     missing = min(missing, sum(sizes.values()) - keep)

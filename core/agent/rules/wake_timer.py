@@ -25,8 +25,7 @@ _PART: Final = "wake-up timer"
 def plan(state: AgentState, clocks: Clocks) -> StepResult:
     """Set, move or remove the systemd timer that wakes the host for its next loan. Retry after a failure.
 
-    Nothing happens until a Node asks for a timer. The first call is then always made, even without an alarm:
-    an earlier agent may have left a timer.
+    Nothing happens until a Node asks for a timer. An agent that ends after one scan (`once`) sets none.
     """
     timer = state.timer
     if state.settings.once:
@@ -36,6 +35,7 @@ def plan(state: AgentState, clocks: Clocks) -> StepResult:
     suspend_alarm = state.stop.alarm.at if state.is_stopping else None
     alarm = next_alarm(node_with_keep(state, clocks), clocks.now, suspend_alarm)
     if timer is None:
+        # Send the first `SetTimer` even without an alarm: it removes a timer that an earlier agent has left.
         timer = WakeTimer(at=alarm)
     else:
         is_retry_due = clocks.uptime >= timer.retry_at

@@ -44,7 +44,8 @@ def _signs_of_owner(
     signs = {trigger.sign for trigger in triggers.values() if trigger.sign is not None}
     if program_runs:
         signs.add(Sign.PROGRAM)
-    if why_blind(state) or hangs(state, clocks) or not state.scans.config.armed:
+    may_miss_programs = why_blind(state) or hangs(state, clocks) or not state.scans.config.armed
+    if may_miss_programs:
         signs.add(Sign.UNKNOWN)
     if state.is_stopping:
         signs.add(Sign.UNKNOWN)  # no loan may begin on a host that is about to stop
@@ -55,7 +56,7 @@ def presence_now(state: AgentState, clocks: Clocks) -> Presence:
     """Return the owner's presence. After a suspend, or while a read hangs, the owner is not away."""
     presence = state.watch.presence
     checked_at = state.watch.checked_at
-    # A person may have woken the host.
+    # After a suspend, the owner may be the one who has woken the host.
     has_slept = checked_at is not None and clocks.has_slept_since(checked_at)
     return presence.interrupted() if has_slept or hangs(state, clocks) else presence
 
@@ -90,10 +91,10 @@ def _with_readings(state: AgentState, event: HostChecked, clocks: Clocks) -> Wat
     """
     if event.processor_times is None:
         usage = ProcessorUsage()
-        load_problem = event.load_problem or None
+        load_problem = event.load_problem or None  # None: the agent has not tried to measure
     else:
         usage = state.watch.usage.after(clocks.uptime, event.processor_times)
-        load_problem = ""
+        load_problem = ""  # the measurement works
     return Watch(
         presence=presence_now(state, clocks),
         desktop=event.desktop,
@@ -106,7 +107,7 @@ def _with_readings(state: AgentState, event: HostChecked, clocks: Clocks) -> Wat
 
 
 def _problems(state: AgentState, triggers: Mapping[Trigger, TriggerState]) -> Iterator[tuple[str, str]]:
-    """Yield the parts of /readyz with their problems. A trigger that is off has none."""
+    """Yield the name of each part of /readyz with its problem; empty if it works, or is not needed."""
     logind_problem = state.watch.desktop.problem
     if logind_problem is not None:
         yield "logind", logind_problem if needs_sessions(state) else ""

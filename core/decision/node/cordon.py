@@ -35,7 +35,8 @@ def uncordon(context: ReconcileContext, node: NodeView) -> tuple[Uncordon, ...]:
 def lifted_cordon_events(context: ReconcileContext, node: NodeView) -> tuple[Event, ...]:
     """Return a Warning Event if we uncordon a Node that is wanted again after its drain timed out.
 
-    `kubectl drain` writes nothing to a cordoned Node, so an administrator may be relying on our cordon.
+    An administrator may have run `kubectl drain` meanwhile. That leaves no trace on a Node that is cordoned
+    already, so lifting our cordon would silently undo the administrator's, too.
     """
     removal = context.status.shutdown
     drain_timed_out = (

@@ -32,19 +32,23 @@ def follow_provider(context: ReconcileContext, hold: Reclaim) -> Reclaim:
     is_stale_after_edit = active is None and context.spot.resolved
     if inactive_since is None or is_stale_after_edit:
         return hold
+    # The provider was inactive, and is now active or unreadable. Either ends the known inactive time.
     inactive_until = _provider_transition_after(context, inactive_since) or context.now
     if inactive_until - inactive_since < LEAST_GAP:
-        return attrs.evolve(hold, inactive_since=None)
+        return attrs.evolve(hold, inactive_since=None)  # too short: wait for the next inactive answer
     return attrs.evolve(hold, window_opened_at=inactive_until) if active else hold
 
 
 def _estimate_inactive_since(context: ReconcileContext, hold: Reclaim) -> datetime:
     """Return the best estimate of when the provider became inactive.
 
-    `rejoin: NextWindow` ends a hold only after a long enough inactive time, which counts from then.
+    That is the time which the provider reports, else the time at which the controller saw the change, else
+    now. The inactive hour that `rejoin: NextWindow` requires counts from it.
     """
     spot = context.spot
-    seen = spot.last_transition_time if spot.ignored_answer is None else None
+    # While the answer flaps, `spot` does not follow each change.
+    is_flapping = spot.ignored_answer is not None
+    seen = None if is_flapping else spot.last_transition_time
     return _provider_transition_after(context, hold.observed_at or context.now) or seen or context.now
 
 

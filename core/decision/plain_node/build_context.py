@@ -34,15 +34,16 @@ def recorded_node(machine: MachineView, nodes: Nodes) -> NodeView | None:
 def shows_loan(machine: MachineView, node: NodeView) -> bool:
     """Return whether the Node is the machine's, and is open, about to open, or being drained.
 
-    The Node shows this even if status is lost, so the controller can still give its reclaim priority.
+    This reads the Node. So even if status is lost, the controller treats a reclaim of the host as urgent.
     """
     return refusal(machine.metadata, node) is None and not _is_back_with_owner(machine, node)
 
 
 def needs_pods(machine: MachineView, node: NodeView) -> bool:
-    """Return whether the Node's pods matter: always, unless it is open, stays so, and its host works.
+    """Return whether the controller has to list and watch the Node's pods, because it may have to end them.
 
-    The controller lists and watches a Node's pods only then.
+    That is so if the Node is closed or closing, its agent reports a memory shortage, or its host sleeps or is
+    unreachable. It is never so for a Node that the machine may not touch.
     """
     is_closed_or_closing = (
         has_taint(node)
@@ -59,6 +60,7 @@ def is_idle(machine: MachineView, node: NodeView) -> bool:
 
     That is so on a closed Node. A Node that is about to open counts as idle, too, which saves a list request.
     """
+    # A Node that is being drained has a cordon, too. One that is about to open has only our taint.
     opening = has_taint(node) and not node.unschedulable
     return machine.status.shutdown is None and (opening or _is_back_with_owner(machine, node))
 
@@ -77,19 +79,22 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     # On a closed Node, the owner has the host. So a request starts no hold, and only ends pods.
     request = reclaims.request_on(node) if lent_since is not None else None
     requested = request if reclaims.accepts_request(machine) else None
-    # Without any answer of the provider, a Node stays open only if we have opened it.
     untainted = node is not None and not has_taint(node)
     opened_by_us = untainted and node is not None and keys.LENT_SINCE.on(node) is not None
-    begun = opened_by_us and may_lack_record(status)
+    is_unrecorded_loan = opened_by_us and may_lack_record(status)
     open_by_status = is_lent(status) and lent_since is not None and (node is None or untainted)
+    # If the provider has never answered, the Node stays open only if `lent` is true.
     lent = opened_by_us or open_by_status
     host = owner_facts(obs, node, lent_since, now, policy)
-    verdict, spot, facts = targets.facts_of(obs, now, policy, requested, begun=begun, lent=lent, host=host)
+    verdict, spot, facts = targets.facts_of(
+        obs, now, policy, requested, begun=is_unrecorded_loan, lent=lent, host=host
+    )
     if lent_since is None:
         facts = without_owner_wait_if_expired(facts, verdict)
     target = targets.target_of(facts)
     removal = None if target.up else status.shutdown
     draining = removal is not None and node is not None and has_begun(removal, node)
+    has_lost_our_taint = untainted and (lent_since is None or draining)
     return PlainContext(
         obs=obs,
         now=now,
@@ -105,7 +110,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
         request=request,
         paused_by=PAUSED_ITSELF if PAUSED in machine.metadata.annotations else None,
         lent_since=lent_since,
-        stripped=untainted and (lent_since is None or draining),
+        stripped=has_lost_our_taint,
     )
 
 
@@ -118,7 +123,8 @@ def _node_if_permitted(machine: MachineView, found: Known[NodeView]) -> NodeView
 def _lent_since(obs: Observation, our_node: NodeView | None, now: datetime) -> datetime | None:
     """Return when the present loan began; None if the host is not lent.
 
-    A Node that is already open when we first see it counts as lent from that moment.
+    A Node that is already open when we first see it counts as lent from that moment. `our_node` is the
+    observed Node if the machine may touch it; else None.
     """
     stored = obs.machine.status.lent_since
     observed = value_of(obs.node)
@@ -128,8 +134,10 @@ def _lent_since(obs: Observation, our_node: NodeView | None, now: datetime) -> d
         return None
     if our_node is not None:
         return keys.LENT_SINCE.on(our_node) or stored or now.replace(microsecond=0)
-    # The consent was taken away during a loan. The owner still lacks the host, and must not be forgotten.
-    return stored if observed.annotations.get(CLAIMED_BY) in {None, obs.machine.metadata.key} else None
+    # The machine may no longer touch the open Node, for example because its consent label was removed.
+    # The owner still lacks the host, so status keeps the loan, unless another machine has taken over.
+    is_claimed_by_other = observed.annotations.get(CLAIMED_BY) not in {None, obs.machine.metadata.key}
+    return None if is_claimed_by_other else stored
 
 
 def _is_back_with_owner(machine: MachineView, node: NodeView) -> bool:
@@ -139,5 +147,8 @@ def _is_back_with_owner(machine: MachineView, node: NodeView) -> bool:
     """
     if is_closed(node):
         return True
-    ended = CLAIMED_BY in node.annotations and LENT_SINCE not in node.annotations
-    return ended and (not is_lent(machine.status) or machine.status.shutdown is not None)
+    node_shows_no_loan = CLAIMED_BY in node.annotations and LENT_SINCE not in node.annotations
+    if not node_shows_no_loan:
+        return False
+    # Status has to agree: it records no loan, or a removal that ends the loan.
+    return not is_lent(machine.status) or machine.status.shutdown is not None

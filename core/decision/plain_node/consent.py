@@ -44,7 +44,8 @@ def refusal(machine: Metadata, node: NodeView) -> Refusal | None:
         return Refusal(
             reasons.NO_CONSENT, messages.no_consent(node.name, machine.namespace, other=bool(consent))
         )
-    # Of two claims, the first stays. It no longer counts once the consent names another namespace.
+    # If two machines name this Node, the one that claimed it first keeps it. A claim counts only if its
+    # machine is in the namespace that the consent label names.
     claimed_by = node.annotations.get(names.CLAIMED_BY, "")
     if claimed_by != machine.key and claimed_by.startswith(f"{consent}/"):
         return Refusal(reasons.NODE_REFUSED, messages.claimed(node.name, claimed_by))

@@ -60,8 +60,8 @@ def claim(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
 def annotate_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
     """Return the patch that updates `has-pods` on a closed, claimed Node, and removes a finished request.
 
-    That annotation tells the agent whether borrowers' pods are left. This patch is used during a pause,
-    because the owner still reads the annotation then.
+    That annotation tells the agent, and so the owner, whether borrowers' pods are left. It has to stay
+    current while the machine is paused, so the controller sends this patch then. There is none during a loan.
     """
     if context.keeps_host or names.CLAIMED_BY not in node.annotations:
         return ()
@@ -98,7 +98,10 @@ def open_(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
 
 
 def close(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ...]:
-    """Set our taint, and cordon the Node. A cordon that is there may be a user's, and stays."""
+    """Return the patch that sets our taint, cordons the Node, and removes the labels that promise hours.
+
+    An existing cordon may be a user's, and stays as it is.
+    """
     return _patch_with_claim(context, node, NodeStep.CLOSE, taints=_with_taint(node), labels=NO_HOURS)
 
 
@@ -151,11 +154,12 @@ def _without_taint(node: NodeView) -> tuple[FoundTaint, ...]:
 def _cordon_change(context: PlainContext, node: NodeView, step: NodeStep) -> bool | None:
     """Return True if the step sets our cordon, False if it lifts it, and None if it does neither.
 
-    If our cordon stayed while the Node is closed, it would hide an administrator's cordon. So it stays only
-    where the taint is not enough: a program that sets `nodeName` itself heeds at most the cordon (ADR/0058).
+    CLOSE sets the cordon, and CLAIM leaves it as it is. The other steps lift it, because on a closed Node it
+    would hide an administrator's cordon. But RETURN keeps it if the taint does not keep pods away (ADR/0058).
     """
     if step is NodeStep.CLOSE:
         return None if node.unschedulable else True
+    # `had_placed`: the drain met a pod whose creator set `nodeName`. Such a program heeds at most a cordon.
     taint_is_not_enough = context.obs.had_placed or not has_taint(node)
     cordon_stays = step is NodeStep.CLAIM or (step is NodeStep.RETURN and taint_is_not_enough)
     return False if has_our_cordon(node) and not cordon_stays else None
@@ -172,13 +176,15 @@ def _patch_with_claim(
 ) -> tuple[ChangeNode, ...]:
     """Return the patch that gives the Node these values and the claim; none if it has them all.
 
-    Every step of a plain Node goes through here, so that each is one atomic patch. The patch also sets or
-    lifts our cordon, as `step` requires. `taints` None keeps the Node's taints.
+    The claim is the annotations that say which machine lends the Node. Every step of a plain Node goes
+    through here, so that each is one atomic patch. The patch also sets or lifts our cordon, as `step`
+    requires. If `taints` is None, the Node keeps its taints.
     """
-    # Desks that sleep would otherwise look like an outage of the network, and stop the failover of servers.
+    # Without this label, Kubernetes takes many sleeping desks for a network outage. It then stops evicting
+    # pods from failed servers, too.
     exclusion = node.labels.get(names.EXCLUDE_DISRUPTION, OUR_EXCLUSION)
     cordoned = _cordon_change(context, node, step)
-    # If a person has lifted our cordon, the mark goes, so that it claims no later one.
+    # If a person has lifted our cordon, `cordoned-by` is removed. Otherwise a later cordon would seem ours.
     has_cordon_after = has_our_cordon(node) if cordoned is None else cordoned
     claimed = _claim_annotations(context, node, step, has_cordon_after=has_cordon_after)
     change = ChangeNode(

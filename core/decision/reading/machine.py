@@ -54,11 +54,8 @@ def read_machine(
     must_leave = metadata.deleting or part(document, "spec").get("killSwitch") is True
     status = _with_allowed_kinds(read_status(document.get("status"), held=not must_leave), kind.allowed)
     last_edit = edited_at(part(document, "metadata"))
-    if (
-        before is not None
-        and _spec_version(before.metadata) == _spec_version(metadata)
-        and metadata.generation
-    ):
+    has_generation = bool(metadata.generation)  # a manifest from a file has none
+    if before is not None and _spec_version(before.metadata) == _spec_version(metadata) and has_generation:
         return attrs.evolve(before, metadata=metadata, status=status, edited_at=last_edit)
     raw_spec = document.get("spec")
     problems = () if admitted else problems_of(kind.schema.properties["spec"], raw_spec, "spec")
@@ -86,7 +83,8 @@ def read_status(raw: Any, *, held: bool = False) -> ScheduledMachineStatus:
     """Read a status. An invalid field counts as absent: a user who writes status must not prevent a removal.
 
     Raises:
-        InvalidSpec: `reclaim` is invalid, and may keep the machine out of its cluster (`held`).
+        InvalidSpec: `status.reclaim` is invalid, and `held` is set. Dropping the field could end a hold. That
+            does not matter for a machine that has to leave anyway, so the caller then passes False.
     """
     try:
         return decode(raw if raw is not None else {}, ScheduledMachineStatus)
@@ -178,7 +176,7 @@ def _reference_of_invalid(raw: Any) -> ScheduleReference | None:
     reference = decode_or(raw, ScheduleReference, None)
     if reference is None:
         return None
-    # This is the third check of the group, after schema and CEL.
+    # Only providers of one API group are trusted. The CRD's schema and CEL rule check that; check it again.
     schema = SCHEDULED_MACHINE.schema.properties["spec"].properties["schedule"]
     return None if problems_of(schema, raw) else reference
 

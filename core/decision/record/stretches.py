@@ -51,7 +51,8 @@ def stretches_since(
     """Split the time from the record's `countedUntil` to `now` into stretches, each with one use of the host.
 
     `conditions` are those that were stored with the record. `outage` is a known period without a controller.
-    `present` is what the reconcile sees now; None outside a reconcile.
+    `present` is what the reconcile sees now; None outside a reconcile. A Stretch names only its end: it
+    begins where the previous one ends.
     """
     if outage is not None and (ended_at := _end_of(outage, record)) is not None:
         yield from _until_end_of_outage(record, outage, min(ended_at, now))
@@ -75,10 +76,10 @@ def _begin_of(outage: Unseen, record: MachineRecord) -> datetime:
 
 
 def _end_of(outage: Unseen, record: MachineRecord) -> datetime | None:
-    """Return when a new leader ended an outage by finding the status right; None if it has not.
+    """Return when an outage ended because a new leader found the stored status still correct; else None.
 
-    After the schedule's announced change, that proves nothing: the leader's cache may still have had the
-    provider's previous answer.
+    Also return None if the leader checked after the schedule's announced change. Its cache may still have had
+    the provider's previous answer, so the check proves nothing.
     """
     changes_at = record.offer_changes_at
     if outage.until is None or (changes_at is not None and outage.until > changes_at):
@@ -94,7 +95,8 @@ def _was_lent_throughout(record: MachineRecord, since: datetime, ready_changed_a
 def _until_end_of_outage(record: MachineRecord, outage: Unseen, ended_at: datetime) -> Iterator[Stretch]:
     """Yield the stretches up to the end of an outage after which the stored status was still right.
 
-    Yield none if the stored use counts for the outage, too: the host was not offered, or lent throughout.
+    The use of the host during the outage counts as unknown. Yield nothing if the stored use can simply go on:
+    the schedule did not offer the host, the outage was very short, or the host was lent throughout.
     """
     before = state_of(record)
     began_at = _begin_of(outage, record)
@@ -122,13 +124,15 @@ def _lost_sight_at(
     if _has_newer_condition(record, conditions, now):
         signs.append(record.counted_until)
     lost_at = min(signs, default=now)
-    return lost_at if now - lost_at > _NO_GAP else None
+    is_long_enough_for_outage = now - lost_at > _NO_GAP
+    return lost_at if is_long_enough_for_outage else None
 
 
 def _has_newer_condition(record: MachineRecord, conditions: tuple[Condition, ...], now: datetime) -> bool:
     """Whether one of our conditions has changed, and the record was not updated with it.
 
-    An earlier release does that, after a rollback that has left the CRD.
+    This happens after a rollback that keeps the new CRD: the older controller writes conditions, but does
+    not know the record.
     """
     changes = (each.last_transition_time for each in conditions if each.type in reasons.CONDITION_TYPES)
     return any(at is not None and at - record.counted_until > _NO_GAP and at <= now for at in changes)
@@ -137,7 +141,8 @@ def _has_newer_condition(record: MachineRecord, conditions: tuple[Condition, ...
 def _with_controller(record: MachineRecord, now: datetime, present: SeenNow | None) -> Iterator[Stretch]:
     """Yield the stretches since the record's last update, for a time in which a controller was running.
 
-    A window begins and ends when the provider changes its answer, and not at the later write of the status.
+    The stored use normally lasts until `now`. But if the provider has just begun or ceased to offer the host,
+    the new use counts from the change of its answer, and not from the later write of the status.
     """
     before = state_of(record)
     answered_at = present.answered_at if present is not None else None
@@ -149,6 +154,7 @@ def _with_controller(record: MachineRecord, now: datetime, present: SeenNow | No
         yield Stretch(now, present.state)
     elif before.use is Use.NOT_OFFERED and present.state.is_offered:
         yield Stretch(answered_at, before)
+        # A host that is lent now has spent the time since the answer on joining.
         yield Stretch(now, _JOINING if present.state == _LENT else present.state)
     else:
         yield Stretch(now, before)
@@ -177,11 +183,14 @@ def _without_controller(
         if answered_at is not None and answered_at - changes_at > _NO_GAP:
             yield Stretch(min(answered_at, now), _UNWATCHED)
         elif not has_offer_changed:
+            # The announced change is not visible, so the answer may have changed back at any time.
             yield Stretch(now, _UNWATCHED)
         yield Stretch(now, last_use)
     elif after == _UNWATCHED:
+        # The present use is not known. Only a change announced for later shows that the offer is the same.
         yield Stretch(now, first_use if changes_at is not None else _UNWATCHED)
     elif answered_at is not None:
+        # The answer has changed without an announcement, and perhaps more than once.
         yield Stretch(min(answered_at, now), _UNWATCHED)
         yield Stretch(now, last_use)
     else:

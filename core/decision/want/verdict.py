@@ -166,7 +166,11 @@ def announced_end(verdict: Verdict, status: ScheduledMachineStatus) -> datetime 
     """
     if verdict.active is None:
         return status.next_cleanup
-    return verdict.next_transition if verdict.active and overdue_at(verdict) is not None else None
+    if not verdict.active:
+        return None
+    # `overdue_at` has a result as long as an announced change has not happened, also before it is due.
+    is_change_pending = overdue_at(verdict) is not None
+    return verdict.next_transition if is_change_pending else None
 
 
 def is_punctual(reference: ScheduleReference | None) -> bool:
@@ -200,11 +204,11 @@ def spot_schedule(
 ) -> SpotScheduleStatus:
     """Return the new `status.spotSchedule`: the last answer that was read, even if another provider gave it.
 
-    `begun` says that a create has begun that status does not record yet, because a create writes no status
-    (ADR/0009). Then the last answer was active, even if the stored one is not.
+    `begun` says that a loan has begun which status does not record yet (ADR/0009). That proves that the last
+    answer was active, even if the stored one is not.
 
-    `due` is when the provider announced a change. The third unannounced change within `window` makes the
-    answer unsteady.
+    `due` is the time for which the provider has announced a change. The third unannounced change within
+    `window` makes the answer unsteady: it counts as flapping.
     """
     stored = stored or _NO_STORED_ANSWER
     if verdict.active is None:
@@ -219,7 +223,10 @@ def spot_schedule(
 def _status_without_answer(
     verdict: Verdict, stored: SpotScheduleStatus, now: datetime, *, begun: bool
 ) -> SpotScheduleStatus:
-    """Return `status.spotSchedule` while the provider has no usable answer: it holds the last one."""
+    """Return `status.spotSchedule` while the provider has no usable answer: status keeps the last one.
+
+    `begun` says that a loan has begun which status does not record yet. So the last answer was active.
+    """
     if begun and stored.active is False:
         stored = attrs.evolve(stored, active=True)
     is_briefly_stale = stale_until(verdict, now) is not None
@@ -239,7 +246,10 @@ def _steady_status(
     name: str | None,
     now: datetime,
 ) -> SpotScheduleStatus:
-    """Return `status.spotSchedule` for an answer that counts; `stored` itself if that has this answer."""
+    """Return `status.spotSchedule` for an answer that does not flap; `stored` if it has this answer already.
+
+    `changes` has the times of the recent unannounced changes, and `name` is the present provider.
+    """
     was_steady = stored.ignored_answer is None
     says_the_same = (stored.active, stored.message, stored.held_from) == (
         verdict.active,
@@ -272,20 +282,19 @@ def _unannounced_changes(
 ) -> tuple[datetime, ...]:
     """Return the times of the provider's last three unannounced changes of its answer.
 
-    An edit of the provider or an announced change restarts the count.
-
-    They show whether the answer flaps. `name` is the present provider, and `due` the time for which it
-    announced a change.
+    These times show whether the answer flaps. A change that was announced, or that follows an edit, empties
+    the list. `name` is the present provider, and `due` the time for which it has announced a change.
     """
     has_new_generation = stored.generation not in (None, verdict.generation)
     is_other_provider = stored.held_from not in (None, name)
     was_edited = has_new_generation or is_other_provider
     was_unsteady = stored.ignored_answer is not None
     if was_edited and was_unsteady:
-        return ()
+        return ()  # an edit ends the flapping, even if the answer is the same
     earlier_changes = stored.changed_at or ()
     last_answer = stored.ignored_answer if was_unsteady else stored.active
-    if last_answer is None or last_answer is verdict.active:
+    has_answer_changed = last_answer is not None and last_answer is not verdict.active
+    if not has_answer_changed:
         return earlier_changes
     if was_edited or _is_announced_change(stored, now, due):
         return ()
@@ -310,8 +319,9 @@ def _is_unsteady(
     """
     if not changes or not window:
         return False
-    if stored.ignored_answer is not None:
-        # If the last change is far in the future, the clock was set back.
+    was_unsteady = stored.ignored_answer is not None
+    if was_unsteady:
+        # With `abs`, the flapping also ends if the clock was set back, so that the change is far ahead.
         return abs(now - changes[-1]) < window
     has_just_changed = changes != stored.changed_at
     return has_just_changed and len(changes) == _TOO_MANY and changes[-1] <= later(changes[0], window)
@@ -368,18 +378,19 @@ class Effective:
 
 
 def effective(verdict: Verdict, spot: SpotScheduleStatus, *, machine_exists: bool) -> Effective:
-    """Return the provider's answer, else the held answer. Without either, keep the machine if it exists.
+    """Return the provider's answer, else the one held in `spot`, the new `status.spotSchedule`.
 
-    A fleet that is restored from a backup has no status, and perhaps no provider yet: its machines must keep
-    running. An answer that is stale for less than `STALE_GRACE` changes neither `spot` nor the result.
+    Without either, keep the machine if it exists. A fleet that is restored from a backup has no status, and
+    perhaps no provider yet: its machines must keep running.
     """
     if verdict.active is not None and spot.active is verdict.active:
         return Effective(active=verdict.active, decider=Decider.PROVIDER, text=verdict.message)
     if verdict.active is not None:
+        # The answers differ because the provider flaps, so its present answer is ignored.
         return Effective(active=bool(spot.active), decider=Decider.HELD, text=spot.message or "")
     text = spot.message or verdict.message
     if spot.active is not None:
-        return Effective(
-            active=spot.active, decider=Decider.PROVIDER if spot.resolved else Decider.HELD, text=text
-        )
+        # `spot` stays resolved while the answer is stale for less than `STALE_GRACE`.
+        decider = Decider.PROVIDER if spot.resolved else Decider.HELD
+        return Effective(active=spot.active, decider=decider, text=text)
     return Effective(active=machine_exists, decider=Decider.NEVER_RESOLVED, text=text)

@@ -80,8 +80,8 @@ def spec_of_events(calendar: EventCalendar, *, alone: bool = True) -> dict[str, 
 
     Args:
         calendar: the events.
-        alone: False if only the overrides are used, in a schedule whose windows are not known here. Then
-            the day before a closed morning ends at midnight.
+        alone: False if the caller copies only the overrides into another schedule. Its windows are not known
+            here, and may last overnight. So the day before a closed morning is made to end at midnight.
 
     Raises:
         InvalidSpec: no override can express this. The field is the day, and the value names the events.
@@ -132,7 +132,8 @@ def _override_name(events: Iterable[CalendarEvent]) -> str:
 def _end_at_midnight(entry: dict[str, Any]) -> None:
     """Change an override so that the windows of its date end at midnight at the latest.
 
-    A window belongs to the day on which it starts, so the next day's override could not close its morning.
+    A window that lasts overnight belongs to the day on which it starts. So only this override, and not that
+    of the next day, can close the next morning. An override with its own windows or `close` stays as it is.
     """
     if "windows" not in entry:
         entry.setdefault("close", "24:00")

@@ -41,7 +41,7 @@ def with_reservation(machine: Mapping[str, Any], sizes: Mapping[str, str]) -> Ma
         flags = _flag_list_with_reservation(kind, present, sizes)
     else:
         flags = None
-    # A flag would replace the reservations in a file of the kubelet.
+    # `systemReserved` is a reservation in the kubelet's config file. Our flag would replace it, so refuse.
     if flags is None or "systemReserved" in str(bootstrap):
         raise FivespotError(
             f"{machine['metadata']['name']}: spec.bootstrapSpec: cannot add a reservation to this {kind}; "

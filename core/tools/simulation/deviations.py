@@ -55,6 +55,10 @@ def deviations(
 def _first_deviation(
     story: MachineStory, seen: Sequence[tuple[datetime, Phase]], settled: datetime, tolerance: timedelta
 ) -> Deviation | None:
+    """Return the first time at which a phase in `seen` differs from the simulated one in `story`; else None.
+
+    Times before `settled`, or within `tolerance` of a simulated phase's start or end, are not compared.
+    """
     for interval in story.intervals:
         since = max(later(interval.start, tolerance), settled)
         until = later(interval.end, -tolerance)

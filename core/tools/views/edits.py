@@ -144,7 +144,8 @@ def _edits(schema: Schema, path: str, old: Any, new: Any) -> list[Edit]:
 def _child_fields(schema: Schema, old: Any, new: Any) -> Iterator[tuple[str | int, Schema, Any, Any]]:
     """Yield name, schema, old and new value of each field or entry that may differ.
 
-    A list of strings that may be shown is not split: it is compared as one value.
+    Only lists of objects, or of values without a schema, are split into entries. For any other list, such as
+    one of strings, nothing is yielded, so the caller compares it as one value.
     """
     item = schema.item or _OPEN
     if schema.type is Type.OBJECT:
@@ -162,7 +163,7 @@ def _child_fields(schema: Schema, old: Any, new: Any) -> Iterator[tuple[str | in
     elif isinstance(old, _LIST) and isinstance(new, _LIST) and item.type in (Type.OBJECT, Type.OPEN):
         old = list(old or ())
         new = list(new or ())
-        # Otherwise, one inserted entry would look like an edit of all later ones.
+        # Drop the common end. Otherwise one inserted entry would look like an edit of all later ones.
         while old and new and old[-1] == new[-1]:
             del old[-1], new[-1]
         for index, (before, after) in enumerate(zip_longest(old, new)):
@@ -173,6 +174,7 @@ def _redacted(schema: Schema, path: str, value: Any) -> Any:
     """Return a value as an Edit may show it: `HIDDEN` if it may be a secret."""
     if value is None or isinstance(value, bool):
         return value
+    # A field without a schema may have any content, so only those at known public paths are shown.
     if schema.type is Type.OPEN and not (_PUBLIC.fullmatch(path) and isinstance(value, str | int)):
         return HIDDEN
     if schema.type in (Type.OBJECT, Type.MAP):

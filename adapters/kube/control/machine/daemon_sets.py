@@ -37,14 +37,15 @@ class DaemonSets:
     _missing: set[_Ref] = attrs.field(init=False, factory=set)
 
     def want(self, machine: str, pods: Iterable[PodView]) -> None:
-        """Set the pods on a machine's Node, and start checking that the DaemonSets which they name exist.
+        """Start checking that the DaemonSets exist which `pods`, the pods on a machine's Node, name as owner.
 
         A drain spares the pods of DaemonSets, and any pod's author can name one. Checks that no machine needs
-        any more are cancelled. A pod that ends soon starts no check: on a host that sleeps, it outlasts its
-        deleted DaemonSet.
+        any more are cancelled.
         """
         before = self._named.pop(machine, set())
         claims = (((pod.namespace, pod.controller), pod) for pod in pods if pod.daemon and pod.controller)
+        # A pod that ends soon starts no new check. Its DaemonSet may rightly be gone: on a host that sleeps,
+        # the pod of a deleted DaemonSet remains.
         if named := {ref for ref, pod in claims if ref in before or not pod.ends_soon}:
             self._named[machine] = named
         for ref in named.difference(self._checks):
@@ -92,7 +93,9 @@ class DaemonSets:
             except Exception as error:  # noqa: BLE001 - no code awaits this task, so an error would end it
                 if failures == 1:
                     _LOG.warning("pods that name this DaemonSet stay, although it may not exist: %s", error)
-                pause = (WORK if isinstance(error, Forbidden) else REMOVAL).delay(failures, JITTER)
+                # A missing permission lasts, so it gets the back-off with the longer pauses.
+                backoff = WORK if isinstance(error, Forbidden) else REMOVAL
+                pause = backoff.delay(failures, JITTER)
             finally:
                 tried.set()
             await self._clock.sleep_until(self._clock.monotonic() + pause)

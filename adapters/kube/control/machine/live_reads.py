@@ -42,7 +42,7 @@ class LiveReads:
         A decision asks for this when the cache, which may be stale, is not proof enough.
         """
         if part is Part.NODE:
-            # The server cannot search by provider id, so the cache has to do.
+            # The API server cannot look a Node up by its provider id. So the cached result counts as live.
             return Absent(live=True) if isinstance(obs.node, Absent) else obs.node
         if part in (Part.PODS, Part.VOLUMES, Part.LAST_NODE):
             return await self._in_child(obs, part)
@@ -102,7 +102,8 @@ class LiveReads:
             stream = pods_stream(node.name)
             async with asyncio.timeout(URGENT_TIMEOUT):
                 listed = await client.list(resources.PODS, field_selector=stream.fields)
-            # This list ends a reclaim. The other pods are deleted by now, so they do not wait.
+            # This list may end a reclaim, so first find the pods that name a DaemonSet which does not exist.
+            # The wait delays no other pod's deletion: those have been sent by now.
             await child.daemon_sets.wait_for_checks(obs.machine.metadata.key, seconds=0.5)
             return child.daemon_sets.corrected(all_of([stream.read(item, None) for item in listed.each()]))
         names = attached_to(node, (await client.list(resources.VOLUME_ATTACHMENTS)).each())
@@ -123,7 +124,8 @@ async def _get(
     if (body := await unless_gone(client.get(resource, namespace, name))) is not None:
         watches.feed(stream, body)
         return stream.read(body, None)
-    # The watch may have reported a new object of this name since the request was sent.
+    # The object is gone. Drop it from the cache, unless the watch has changed that entry during the request:
+    # it may have reported a new object of this name.
     if reflector is not None and reflector.get(namespace, name) is before:
         reflector.forget(namespace, name)
     return Absent(live=True)

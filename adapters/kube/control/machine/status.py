@@ -52,8 +52,8 @@ class KubeStatusWriter:
     async def write(self, view: MachineView, decision: Decision, memory: Memory) -> bool:
         """Write the status, then report the changes as metrics, Events and logs.
 
-        If the server drops fields or refuses the status, keep the status in `memory`. Otherwise no removal
-        would run.
+        If the server drops fields or refuses the status, keep the sent status in `memory`. The next reconcile
+        restores the lost fields from there, because a removal cannot proceed without them.
 
         Return False if the machine is gone, or has changed.
         """
@@ -75,13 +75,14 @@ class KubeStatusWriter:
         except (Invalid, NotFound) as error:
             if isinstance(error, NotFound) and error.kind_not_served:
                 raise
-            # The installed CRD is stricter, or lacks the subresource, which is a 404 that names the object.
+            # Invalid means that the installed CRD is stricter than ours. NotFound means that the machine is
+            # gone, or that the CRD lacks the status subresource. Read the machine to tell these two apart.
             try:
                 body = await gateway.get(resource, meta.namespace, meta.name)
             except NotFound:
                 return False
             if version_of(body) != meta.resource_version:
-                # The refusal has hidden a conflict. What we remember would not fit the cached status.
+                # The machine has changed, too. Treat that as a conflict: the refused status is out of date.
                 self._router.watches.feed(MACHINES, body)
                 return False
             _LOG.warning("%s", error, extra={"machine": meta.key})

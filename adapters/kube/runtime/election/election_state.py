@@ -176,10 +176,10 @@ class Electing:
         """
         went_back = older(record.version, self._newest_version_at_request)
         if went_back:
-            self._newest_version = ""
+            self._newest_version = ""  # otherwise `seen` would ignore the older version
         self.seen(record, now)
         if went_back and record.holder != self.identity:
-            # Even if the restored Lease is free, a later holder may still lead.
+            # Wait even if the restored Lease is free: a candidate that acquired it after the backup may lead.
             self._free_at = now + self._takeover_delay(record)
 
     def written(self, write: Write, record: Record, now: float) -> None:
@@ -230,14 +230,18 @@ class Electing:
         """Store a changed Lease. If it is not ours, stop leading, and compute when it may be taken over."""
         self.record = record
         if record.holder == self.identity:
-            self._free_at = _NEVER
+            self._free_at = _NEVER  # `_NEVER` is before every time, so a write need not wait
             return
         self.leads_until = _NEVER
         self._overtaken = True
         self._free_at = now + self._takeover_delay(record) if record.holder else _NEVER
 
     def _on_deleted(self, before: Record, now: float) -> None:
-        """Handle a deleted Lease. Its holder may not know that yet, so other candidates have to wait."""
+        """Handle the deletion of the Lease `before`, and set when this candidate may create it again.
+
+        The last holder may do so at once: `_NEVER` is before every time. Other candidates wait as for a
+        take-over, because the holder may not know of the deletion, and still leads.
+        """
         self.record = None
         # Wait also if the Lease was free when last seen: another candidate may have acquired it since.
         was_not_ours = before.holder != self.identity

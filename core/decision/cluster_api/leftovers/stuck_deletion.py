@@ -43,7 +43,8 @@ def await_deletion(context: CapiContext, plan: Plan) -> Plan:
         or remote_machine.metadata.deleting_since is None
     ):
         return plan
-    # A key that has worked is kept for longer: the new one in the spec may be the mistake.
+    # `_unblock` may replace the RemoteMachine's SSH key by the one in the spec. Wait longer if the present
+    # key has worked, because then the spec may have the wrong one.
     key_has_worked = remote_machine.done and not remote_machine.failure
     timeout = context.policy.stalled_after if key_has_worked else _PROVIDERS_TURN
     unblock_at = later(remote_machine.metadata.deleting_since, timeout)
@@ -61,6 +62,7 @@ def _unblock(context: CapiContext, plan: Plan, remote_machine: DependentView, ac
     if access.pooled:
         if context.obs.pooled_host is None:
             return read_live_first(Part.POOLED_HOST)
+        # No watch reports a change of the host's entry in k0smotron's pool, so poll it.
         plan = attrs.evolve(plan, wakes=(*plan.wakes, later(context.now, _POOL_INTERVAL)))
     action = UnblockDeletion(
         target=reference(remote_machine), resource_version=remote_machine.metadata.resource_version
@@ -82,23 +84,23 @@ def _unblock(context: CapiContext, plan: Plan, remote_machine: DependentView, ac
 def _never_provisioned(context: CapiContext, remote_machine: DependentView, access: HostAccess) -> bool:
     """Whether it is certain that k0smotron ran nothing on the host: it had no address or no bootstrap data.
 
-    A missing provider id proves nothing: it is set after the last command. The same goes for the address of a
-    pooled host, but the pool's reservation comes first.
+    A missing provider id proves nothing, because k0smotron sets it only after the last command.
     """
     capi = value_of(context.capi)
     bootstrap = value_of(context.bootstrap)
-    if (
-        remote_machine.done
-        or context.unknown is not None
-        or (context.foreign and has_capi_owner(remote_machine))
-    ):
+    has_unread_object = context.unknown is not None
+    may_serve_foreign_machine = context.foreign and has_capi_owner(remote_machine)
+    if remote_machine.done or has_unread_object or may_serve_foreign_machine:
         return False
+    # For a host from a pool, k0smotron also writes the address only at the end. But it reserves the host
+    # first, so the proof is that the pool has no reservation.
     if not access.addressed and (not access.pooled or gone(context.obs.pooled_host)):
         return True
     if capi is not None:
         return not capi.bootstrapped
     if bootstrap is not None:
-        # Also if there was a Machine: one that is deleted before Cluster API has seen it is gone at once.
+        # The bootstrap object decides even if a Machine existed. A Machine that is deleted before Cluster API
+        # has seen it vanishes at once, without any bootstrap data.
         return not bootstrap.done and not remote_machine.failure
     # The garbage collector removes the owner reference to a deleted Machine, so look for other traces, too.
     had_machine = (
@@ -108,9 +110,10 @@ def _never_provisioned(context: CapiContext, remote_machine: DependentView, acce
 
 
 def _wanted_ssh_secret(context: CapiContext, access: HostAccess) -> str:
-    """Return the SSH Secret that the pool or the spec now names for the same address; empty for none.
+    """Return the name of the SSH Secret that the host's pool or the machine's spec has now; empty for none.
 
-    If the address was wrong, too, a working key would let k0smotron reset an unrelated host.
+    Also return empty if the address there differs from the RemoteMachine's, `access.address`. The old address
+    may have been a mistake, and with a working key k0smotron would reset an unrelated host.
     """
     spec = context.machine.spec
     wanted = value_of(context.obs.pooled_host)
