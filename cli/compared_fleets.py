@@ -155,9 +155,11 @@ async def from_cluster(
         obstacles = attrs.evolve(obstacles, unread=(*obstacles.unread, *unread))
         others = Fleet()
         try:
-            if None not in scopes:
+            compares_all_namespaces = None in scopes
+            if not compares_all_namespaces:
                 others = await read_other_machines(gateway, map(str, scopes), allowed)
         except ApiError as error:
+            # The unread machines matter only if the change adds a host, which one of them may have too.
             old_hosts = {each.view.host for each in old.machines}
             if any(each.view.host not in old_hosts for each in new.machines):
                 unknown = warning("hosts of other namespaces", f"could not be checked: {error}", "")
@@ -197,6 +199,7 @@ def _guess_warnings(preview: "Preview", old: Fleet, new: Fleet, allowed: Allowed
     for why, labels in sorted(preview.guessed.items()):
         yield f"the result for {listed(sorted(labels))} is a guess: {why}"
     if preview.unrecorded:
+        # The fields that kubectl keeps are those in which its result differs from the manifests alone.
         replaced = applied(preview.unrecorded, old, prune=True, allowed=allowed)
         if kept := edited_specs(edited_fields(new, replaced)):
             yield (
@@ -225,7 +228,7 @@ def selected(old: Fleet, new: Fleet, selection: Selection) -> tuple[Fleet, Fleet
                 "no ScheduledMachine matches, so nothing was compared; check -n and -l"
             )
         echo_remarks(warnings=["no ScheduledMachine was compared; check -n and -l"])
-    # A machine cannot join while another one has the host.
+    # Also keep the machines that share a host with a match: it cannot join while one of them has the host.
     hosts = {machine.host_key for machine in matching.machines if machine.view.host}
     sharing_host = (machine for machine in _joined(old, new).machines if machine.host_key in hosts)
     machine_keys = {machine.key for machine in (*matching.machines, *sharing_host)}

@@ -37,7 +37,8 @@ def _repeated_options(parent: click.Context, command: click.Command, args: list[
 
     Click silently drops all values but the last.
     """
-    # The parent has the names of the help option, which click caches in the command.
+    # Pass `parent`, which has the names of the help option. Click caches that option in the command, so a
+    # context without them would leave the command with the default name.
     ctx = click.Context(command, parent, resilient_parsing=True)
     _, rest, given = command.make_parser(ctx).parse_args(list(args))
     if isinstance(command, click.Group) and rest:

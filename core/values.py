@@ -55,7 +55,8 @@ def detached(value: Any) -> Any:
 def short_repr(*names: str) -> Callable[[Any], str]:
     """Return a `__repr__` that shows these attributes, or else the public fields that are not the default.
 
-    A notebook prints the repr of a cell's value, and `asyncio.run` of Python 3.11 computes that of a result.
+    Large values are only outlined. A full repr would flood a notebook, which prints the value of each cell,
+    and slow down `asyncio.run` of Python 3.11, which computes the repr of its result.
     """
 
     def __repr__(self: Any) -> str:  # noqa: N807

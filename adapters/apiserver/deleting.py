@@ -63,6 +63,7 @@ def _is_repetition_ignored(metadata: Object, grace_seconds: int) -> bool:
     """Whether deleting a terminating object again changes nothing: it can only shorten the grace period."""
     previous_seconds = metadata.get("deletionGracePeriodSeconds") or 0
     if not previous_seconds:
+        # No grace period is left. The object stays as it is if it waits for finalizers.
         return bool(metadata.get("finalizers"))
     return grace_seconds >= previous_seconds > 0
 
@@ -160,6 +161,7 @@ def _grace_seconds(target: ApiTarget, item: Object, requested: int | None) -> in
     if has_ended or not spec.get("nodeName"):
         # No kubelet has to stop this pod.
         return 0
+    # The real server, too, turns a negative period into one second.
     return 1 if requested < 0 else requested
 
 
@@ -178,6 +180,7 @@ def _check_preconditions(target: ApiTarget, item: Object, wanted: Object) -> Non
         if not expected or expected == stored:
             continue
         if kind in (NAMESPACE, CRD):
+            # The real server has another message for these two kinds, in upper case only for a namespace.
             initial = "P" if kind is NAMESPACE else "p"
             why = (
                 f"{initial}recondition failed: {title} in precondition: {expected}, {title} in object meta: "
@@ -231,6 +234,7 @@ def remove_pod(world: ApiWorld, target: ApiTarget, options: Object) -> None:
     others = [condition for condition in conditions if condition["type"] != disruption["type"]]
     status = {**item["status"], "conditions": [*others, disruption]}
     world.store.put(target.kind.label, target.key, {**item, "status": status})
+    # The write above has changed the resourceVersion, so only the precondition on the uid can still hold.
     uid_precondition = {
         key: value for key, value in (options.get("preconditions") or {}).items() if key == "uid"
     }

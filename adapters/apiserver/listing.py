@@ -39,7 +39,7 @@ def page(world: ApiWorld, target: ApiTarget, query: Mapping[str, str]) -> Object
         # The real server sends a continue token even if no later object matches the selector.
         if is_page_full and position < len(candidates):
             world.store.keep_page(kind.label, snapshot.items, snapshot.revision)
-            next_key = (namespace, f"{name}\0")
+            next_key = (namespace, f"{name}\0")  # the smallest key after this object's
             metadata["continue"] = _encode_token(next_key, snapshot.revision)
             if not query.get("labelSelector") and not query.get("fieldSelector"):
                 metadata["remainingItemCount"] = len(candidates) - position
@@ -62,7 +62,8 @@ def _parse_limit(query: Mapping[str, str]) -> int:
 def _snapshot_to_list(store: ObjectStore, resource: str, continue_token: str | None) -> _Snapshot:
     """Return the current objects, or for a continued list the objects as they were at its first page.
 
-    If the store has dropped those, the continue token is refused as expired.
+    If the store has dropped those, the continue token is refused as expired. The error carries a new token
+    with the revision -1, which continues the list with the current objects.
     """
     if not continue_token:
         return _Snapshot(store.items(resource), store.revision)

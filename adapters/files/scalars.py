@@ -57,7 +57,7 @@ for _name, _pattern, _first in (
     Loader.add_implicit_resolver(f"{_TAG}{_name}", re.compile(rf"(?:{_pattern})\Z"), list(_first))
 
 
-@lru_cache(maxsize=4096)  # It also lets all objects of a file share their keys.
+@lru_cache(maxsize=4096)  # The cache also saves memory: equal keys become one string object.
 def scalar(text: str, tag: str | None, plain: bool) -> Any:  # noqa: FBT001 - keywords slow the cache down
     """Return the value of a scalar. `plain` says that it has neither quotes nor a tag.
 

@@ -28,12 +28,13 @@ async def release(gateway: Gateway, resource: Resource, machine: Object, warn: C
     namespace = meta["namespace"]
     name = meta["name"]
     try:
-        # First, so that an interruption loses no Machine. Then again: a controller may have adopted it.
+        # Orphan before the deletion, so that no Machine is lost if this command is interrupted.
         for problem in await _orphan_dependents(gateway, machine):
             warn(problem)
         terminating = await gateway.delete(
             resource, namespace, name, meta["uid"], propagation=propagation(machine)
         )
+        # Orphan again: the controller may have adopted the Machine again before the deletion.
         await _orphan_dependents(gateway, machine)
         if terminating is not None:
             await despite_conflicts(gateway, resource, terminating, drop_finalizer)
@@ -45,7 +46,7 @@ async def release(gateway: Gateway, resource: Resource, machine: Object, warn: C
 async def _orphan_dependents(gateway: Gateway, machine: Object) -> list[str]:
     """Remove the owner reference to a ScheduledMachine from the objects that have to outlive it.
 
-    The garbage collector would orphan them too, but misses kinds that are new.
+    Kubernetes' garbage collector would orphan them too, but it misses kinds that it has not discovered yet.
 
     Returns:
         A sentence for each object that the user may not change.

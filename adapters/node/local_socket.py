@@ -55,13 +55,14 @@ def listen(path: Path) -> socket.socket:
     """
     path.parent.mkdir(mode=0o755, exist_ok=True)
     with _socket() as probe:
-        if path.is_socket() and probe.connect_ex(str(path)) != 0:
+        is_abandoned = path.is_socket() and probe.connect_ex(str(path)) != 0
+        if is_abandoned:
             path.unlink()
     with _socket() as server:
         server.bind(str(path))
         path.chmod(0o666)
         server.listen(_QUEUE)
-        return server.dup()
+        return server.dup()  # `with` closes the original, also after an error
 
 
 def serve(server: socket.socket, answer: Callable[[bytes, Caller], bytes]) -> NoReturn:
@@ -178,7 +179,8 @@ def ask(path: Path, question: bytes, seconds: float = 20) -> bytes:
     deadline = time.monotonic() + seconds
     while (left := deadline - time.monotonic()) > 0:
         with _socket() as connection, suppress(BlockingIOError, BrokenPipeError, ConnectionResetError):
-            # With Python's timeout, a full queue fails at once. With the kernel's, we wait for a free place.
+            # Limit `connect` by the kernel's timeout, which waits for a place in the agent's queue of
+            # connections. With `settimeout`, it would fail at once if that queue is full.
             connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, _ONE_SECOND)
             connection.connect(str(path))
             connection.settimeout(left)

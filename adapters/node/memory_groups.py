@@ -30,13 +30,11 @@ class MemoryGroups:
     """The control groups below a mount, by their paths from the top of the hierarchy."""
 
     def __init__(self, mount: Path) -> None:
-        """Find the memory controller below the cgroup `mount`, for cgroup v1 or v2.
-
-        `_write_seconds` is the seconds that the next write of a limit below the usage may take in v2.
-        """
+        """Find the memory controller below the cgroup `mount`, for cgroup v1 or v2."""
         self.is_v2 = (mount / "cgroup.controllers").exists()
         self.top = mount if self.is_v2 else mount / "memory"
         self.limit_file = "memory.max" if self.is_v2 else "memory.limit_in_bytes"
+        # The time after which `_force_limit_v2` interrupts its next write.
         self._write_seconds = _MIN_WRITE_SECONDS
 
     def read(self, group: str, name: str) -> str:
@@ -72,11 +70,12 @@ class MemoryGroups:
             return []
 
     def pods_in(self, group: str) -> dict[str, str]:
-        """Return the group of each pod, by its uid."""
+        """Return the cgroup of each pod below `group`, by the pod's uid."""
         group_by_uid: dict[str, str] = {}
         for child in self.groups_in(group):
             name = child.rpartition("/")[2]
-            if has_pod_groups(name):
+            is_qos_class = has_pod_groups(name)
+            if is_qos_class:
                 group_by_uid |= self.pods_in(child)
             else:
                 group_by_uid[uid_of_group(name)] = child
@@ -147,9 +146,10 @@ class MemoryGroups:
         except OSError as error:
             if error.errno != errno.EBUSY:
                 raise
-            lowest = memory.limit_above(self._charged_bytes(group))
-            if lowest < int(kernel_text(file) or 0):
-                file.write_text(str(lowest))
+            lowest_accepted = memory.limit_above(self._charged_bytes(group))
+            present_limit = int(kernel_text(file) or 0)
+            if lowest_accepted < present_limit:
+                file.write_text(str(lowest_accepted))
             if self.usage(group).held > limit and self.runs(group):
                 _allocate_in(file.parent)
             file.write_text(str(limit))
@@ -164,17 +164,19 @@ def _allocate_in(group: Path) -> None:
     if child_pid != 0:
         _pid, wait_status = os.waitpid(child_pid, 0)
         if wait_status != 0:
+            # A signal has ended the child. Leave the core to the killed pod, so that it can free memory.
             time.sleep(_TURN)
         return
     try:
-        # The allocation keeps a core busy until a pod has freed memory, and that pod needs the core for it.
-        # If the kernel can end no pod, the allocation would wait forever.
+        # Two timers end this child. SIGPROF limits its processor time: the allocation spins until the killed
+        # pod has freed memory, and that pod needs the core for it. SIGALRM limits its real time: if the
+        # kernel can kill no pod, the allocation would wait forever.
         for number in (signal.SIGPROF, signal.SIGALRM):
             signal.signal(number, signal.SIG_DFL)
         signal.setitimer(signal.ITIMER_PROF, _TURN)
         signal.alarm(2)
         with contextlib.suppress(OSError, MemoryError):
-            (group / "tasks").write_text("0")
+            (group / "tasks").write_text("0")  # moves this process into the group
             _ = b"\1" * _PROBE
     finally:
         os._exit(0)

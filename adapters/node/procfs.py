@@ -82,7 +82,7 @@ class Procfs:
         The result is None if the process has ended. `itself` identifies the agent's own processes, which do
         not count. `announced` says that the kernel has just reported the exec.
 
-        Most processes miss by name, after three files; the others are read completely. After a hit, the
+        Three files rule out most processes by name; the others are read completely. After a hit, the
         executable is read again: if an exec has changed it in between, the result is undecided. For a process
         that ended before it was read, the result may be that of its fork. `earlier` is the last hit of a
         process with this pid.
@@ -115,9 +115,10 @@ class Procfs:
     ) -> Examined | None:
         """Look for a running child of a process that has ended, and return the match for it; else None.
 
-        A launcher may fork the owner's program and exit before the agent has read it. A fork that matches is
-        returned itself. For a child with another name, the ended process is matched again as one that has
-        left an orphan. The next pids are searched, because the kernel announces no forks.
+        A launcher may fork the owner's program and exit before the agent has read the launcher. The kernel
+        announces no forks, so this searches the pids that follow that of `ended`. If a child has the same
+        name and matches, return the child and its match. If another child was orphaned by `ended`, return
+        `ended`, matched again with `has_orphan`.
         """
         for pid in range(ended.pid + 1, ended.pid + 1 + _CHILD_PID_RANGE):
             candidate = self._stat(pid)
@@ -160,7 +161,8 @@ class Procfs:
 
     def _real_path(self, path: bytes) -> bytes | None:
         """Resolve the links in a path as the host sees it, also from a pod; None for a loop of links."""
-        # In a pod, / belongs to the image. Without the right to read the root of process 1, this is no pod.
+        # In a pod, / is the image, and the host's / is the root of process 1. The agent's pod may read that
+        # root. So an agent that may not read it runs on the host, and uses its own /.
         host = os.fsencode(f"{self.root}/1/root")
         return real_path(path, host if os.access(host, os.X_OK) else b"")
 
@@ -265,10 +267,10 @@ class Procfs:
     def _with_cgroup_and_ancestors(
         self, facts: ProcessFacts, files: ProcessFiles, *, with_lineage: bool = True
     ) -> ProcessFacts:
-        """Return the facts with cgroup and ancestors. A pod's process gets ancestors only `with_lineage`.
+        """Return the facts with the process's cgroup and ancestors added, and `exiting` read again.
 
-        These cost more reads than the name, and tell whether the process belongs to a pod or to the agent.
-        `exiting` is updated, too.
+        Cgroup and ancestors cost more reads than the name, and tell whether the process belongs to a pod or
+        to the agent. If `with_lineage` is false, the ancestors of a pod's process are not read.
         """
         cpuset = files.content("cpuset")
         cgroup = files.content("cgroup")
@@ -278,7 +280,7 @@ class Procfs:
         if cgroup is None and stat is not None:  # a kernel without cgroups
             cgroup = b""
         if exiting and cgroup and has_v1_hierarchy(cgroup):
-            # cgroup v1 shows an exiting process in `/`. `cpuset` and a parent still name its pod.
+            # cgroup v1 shows an exiting process in `/`. Find its pod in `cpuset`, or in its parent's cgroup.
             others = (cpuset, self._cgroup(facts.ppid))
             cgroup = next((text for text in others if text and is_pod_cgroup(text)), cgroup)
         needs_lineage = with_lineage or not is_pod_cgroup(cgroup or b"")
@@ -288,7 +290,7 @@ class Procfs:
             cgroup=cgroup,
             lineage=lineage,
             ancestor_cgroups=tuple(map(self._cgroup, lineage or ())),
-            # If the arguments were read, the process ran then. It must count although it ends now.
+            # A process whose arguments were read was running then, so it may match although it exits now.
             exiting=exiting and not facts.argv,
         )
 

@@ -44,6 +44,7 @@ class SwapBans:
         Raises:
             FivespotError: a value is refused.
         """
+        # A ban is the value 0. `_samples` are a few of the bans, which show whether systemd has lifted them.
         is_lifted = any(parse_weight(self._read(sample)) != 0 for sample in self._samples)
         if banned == self._last_applied and not is_lifted and time.monotonic() < self._next_search_at:
             return {}
@@ -54,7 +55,7 @@ class SwapBans:
         written = self._originals.apply(swap_changes(current, self._originals.values, wanted), self._write)
         self._samples = ban_samples(self._originals.values)
         self._last_applied = banned
-        # The reload may not have reached all groups yet, so the next call searches again.
+        # After restoring lifted bans, search again at the next call: systemd may still be lifting others.
         self._next_search_at = 0.0 if is_lifted and written else time.monotonic() + _INTERVAL
         return written
 
@@ -87,7 +88,8 @@ class SwapBans:
     def _pod_groups_to_ban(self, group: str) -> list[str]:
         """Return the groups of a pod to keep out of swap: its own and its children in v1, none in v2.
 
-        In v1, a pod at its limit would be swapped for seconds. In v2, the kubelet gives it no swap.
+        In v1, the kernel would swap a pod at its memory limit for seconds before it kills it. v2 needs no
+        ban, because there the kubelet gives pods no swap.
         """
         return [] if self._groups.is_v2 else [group, *self._groups.groups_in(group)]
 

@@ -51,11 +51,11 @@ class Cluster:
         return self.server.kubeconfig(self.token)
 
     def serve_kinds(self, documents: Iterable[Mapping[str, Any]], allowed: AllowedGroups) -> None:
-        """Serve the kinds of 5-Spot and Cluster API, and those of its providers that the documents contain.
+        """Serve the kinds of 5-Spot and Cluster API, and the bootstrap and infrastructure kinds in use.
 
-        The latter are served in v1beta1, in v1beta2, and in every version that a document names. This
-        installs their CRDs, and makes the server refuse invalid objects of 5-Spot. `allowed` has the API
-        groups of the bootstrap and infrastructure providers.
+        `allowed` has the API groups of the bootstrap and infrastructure kinds. Each such kind in `documents`
+        is served in v1beta1, in v1beta2, and in every version that a document names. This installs the CRDs,
+        and makes the server refuse invalid objects of 5-Spot.
         """
         versions: dict[tuple[str, str], set[str]] = {}
         groups = {*allowed.bootstrap, *allowed.infrastructure}
@@ -103,6 +103,7 @@ async def cluster(clock: Clock) -> AsyncIterator[Cluster]:
     server = SandboxServer(tls=True, now=clock.now)
     token = secrets.token_urlsafe(24)
     server.tokens = {token: ADMIN}
+    # This registers itself as a listener of the store, and from then on acts as the scheduler.
     Workloads(server.world.store)
     await server.start()
     try:

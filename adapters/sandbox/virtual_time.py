@@ -126,7 +126,7 @@ class IdleSelector(selectors.DefaultSelector):
         loop_has_work = timeout is not None and timeout <= 0
         if ready or loop_has_work:
             return ready
-        # Data from one of our sockets reaches the other at once, or after the kernel has run.
+        # Data between two sockets of this process may still be on its way. Let the kernel deliver it first.
         os.sched_yield()
         if ready := super().select(0):
             return ready
@@ -148,7 +148,7 @@ class IdleSelector(selectors.DefaultSelector):
             real_seconds = (until_deadline - lag) / self.speed
             wait_start = time.monotonic()
             ready = super().select(real_seconds if timeout is None else min(real_seconds, timeout))
-            # A wait is no work, so all of it counts.
+            # Add the whole wait to the lag: the limit in `_lag_seconds` is only for time spent on work.
             lag += (time.monotonic() - wait_start) * self.speed
         self._clock.advance(max(_GRAIN, min(until_deadline, lag)))
         return ready

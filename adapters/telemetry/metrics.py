@@ -253,7 +253,7 @@ class Metrics:
         self._requests.labels(verb, str(code)).inc()
 
     def restarted(self, kind: str, reason: str) -> None:
-        """Count a watch stream that ended: `end`, `gone` or `error`."""
+        """Count a watch that ended. `reason` is `end` (normally), `gone` (HTTP 410 or 404) or `error`."""
         self._restarts.labels(kind, reason).inc()
 
     def waited(self, queue: str, seconds: float) -> None:

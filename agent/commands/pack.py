@@ -24,11 +24,13 @@ def own_file() -> bytes:
 
 
 def own_command() -> list[str]:
-    """Return the start of a command that runs this agent again."""
+    """Return the start of a command that runs this agent again: as a static file, archive or package."""
     if IS_STATIC:
         return ["/proc/self/exe"]
     if _ARCHIVE:
+        # -IBS: ignore the environment and site-packages, and write no bytecode.
         return [sys.executable, "-IBS", sys.argv[0]]
+    # -P: do not import from the current folder.
     return [sys.executable, "-Pc", "from fivespot.agent.main import main; main()"]
 
 

@@ -53,7 +53,9 @@ def find_access(kubeconfig: str | None, places: Sequence[str] = _PLACES) -> Acce
     """Read the first credentials that exist.
 
     The order: --kubeconfig, $KUBECONFIG, the ServiceAccount of the pod, the kubeconfig of the kubelet.
-    The second of `places` is the fallback of the first. The others may be left over from another cluster.
+    `places` are the paths at which a kubelet may have its kubeconfig. The first is that of k0s's local load
+    balancer. If it is used, the second becomes the `fallback`. Later paths never do, because they may be left
+    over from another cluster.
 
     Raises:
         NotJoined: there are none.
@@ -72,7 +74,7 @@ def _find_context(given_paths: list[str], places: Sequence[str]) -> Context:
     """Return the context of the given kubeconfigs, else of the pod, else of the first existing place."""
     if not given_paths and (pod := in_cluster()) is not None:
         return pod_context(pod, ContextChoice())
-    # A kubeconfig that appears later at a better place also makes the access outdated.
+    # Record the state of missing files too, so that `Access.outdated` notices a kubeconfig that appears.
     files = Files()
     for place in given_paths or places:
         files.note(Path(place))

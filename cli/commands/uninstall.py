@@ -150,9 +150,10 @@ async def _uninstall(
         machines = list((await gateway.list(resource, namespace)).each())
         count = counted(len(machines), "ScheduledMachine")
         keys = set(map(name_of, machines))
-        # Before the deletion: it removes the conditions, also if the command fails afterwards.
+        # Print the remarks now. They come from the machines' status, which is lost with the deletion, even if
+        # the command fails afterwards.
         _echo_machine_remarks(machines)
-        # Also with --yes: a user who may not read Nodes learns that before the deletion.
+        # Do this dry run also with --yes, so that a user who may not read Nodes fails before any deletion.
         cleanups = await clean_nodes(gateway, namespace, (), keys, dry_run=True) if open_nodes else []
         if drain_timeout is None:
             summary = f"Nothing was changed. --yes deletes {count}; what stays is in the last column."
@@ -230,7 +231,7 @@ async def _wait_for_nodes(
     with progress("draining Nodes"):
         left = await wait_until_gone(gateway, resource, namespace, machines, drain_timeout.total_seconds())
     if left:
-        # The next run does not see the machines that are gone by then.
+        # Print the command for all Nodes now: the next run cannot name those whose machines are gone by then.
         by_hand = open_command(sorted(set(map(plain_node, machines))))
         raise click.ClickException(
             f"these Nodes may still be open: {listed(sorted(map(plain_node, left)), 20)}\n"
@@ -250,7 +251,8 @@ async def _notes_on_closed_nodes(gateway: "Gateway", machines: "Sequence[Object]
     from fivespot.adapters.kube.client.errors import ApiError  # noqa: PLC0415 - not for --help
     from fivespot.adapters.kube.client.resources import NODES  # noqa: PLC0415
 
-    # The controller also lets a machine go whose Node it may not touch, so only the Node proves its state.
+    # A machine that is gone does not prove that its Node is closed: the controller also removes the finalizer
+    # if it may not change the Node. So read the Nodes.
     try:
         bodies = () if all(map(secret_of, machines)) else (await gateway.list(NODES)).each()
         return closed_node_notes(machines, {node.name: node for node in map(read_node, bodies)})

@@ -73,6 +73,7 @@ async def _manifests_and_notes(
             printed_hosts = set(map(host_of, output.machines))
             with_machine = set(map(host_of, stored_machines(output.machines, existing)))
             nodes = [node for node in nodes if node.name in printed_hosts]
+            # Only a Node without a stored machine has its first drain ahead, so only its pods are read.
             new_nodes = [node for node in nodes if node.name not in with_machine]
             pods = await read_pods(gateway, new_nodes)
     heading = f"{counted(len(nodes), 'machine')} in namespace {namespace}"
@@ -103,7 +104,7 @@ def _manifests_to_print(
     if options.stock is not None:
         wanted = with_stored_schedule(wanted, options.stock, existing.here)
     if wanted.follows_stored:
-        # This output is no whole fleet, so it needs no copy of the cluster's schedule.
+        # The machines use a stored schedule. The output only adds to the cluster, so it omits that schedule.
         wanted = attrs.evolve(wanted, providers=[])
     return addition(wanted, nodes, existing)
 

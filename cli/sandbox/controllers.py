@@ -129,7 +129,7 @@ async def _run_controllers(
         MachineController(
             gateway, clock, policy=_POLICY, allowed=manifests.allowed, allow_local_child=True, resync=None
         ),
-        # The user chooses the time, so every time is right.
+        # The user chooses the sandbox's time, so the providers must trust the clock at any date.
         *(
             ProviderController(gateway, clock, kind, clock_trusted_from=_BEGIN, resync=None)
             for kind in PROVIDER_KINDS

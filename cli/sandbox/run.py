@@ -182,7 +182,8 @@ def _timezones(fleet: Fleet) -> dict[str, str]:
     """Return the time zone of each machine's provider, or UTC, by `namespace/name`, to show local times."""
     providers = Providers(fleet.providers)
     zones = {key: providers.timezone(key) for key in providers}
-    return {machine.key: zones.get(machine.provider_key or ("", "", ""), "UTC") for machine in fleet.machines}
+    no_provider = ("", "", "")
+    return {machine.key: zones.get(machine.provider_key or no_provider, "UTC") for machine in fleet.machines}
 
 
 def _totals(expected: Run, phases: Phases, seconds: float) -> str:

@@ -273,7 +273,8 @@ def _needs_agent(field: str, *, is_flag: bool = True) -> Rule:
     """Return the rule that `field` of spec.reclaim may be set only for a machine that has a node agent.
 
     A machine has an agent if it sets `killIfCommands` or a trigger. The rule is written twice: in CEL for the
-    CRD, and in Python for `lint`. `is_flag` marks a boolean field, for which false counts as not set.
+    CRD, and in Python for `lint`. `is_flag` marks a boolean field, for which false counts as not set. A
+    trigger is such a flag unless it has a value, which reaches the agent in an `annotation`.
     """
 
     def holds(spec: Mapping[str, Any]) -> bool:

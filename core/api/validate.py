@@ -38,7 +38,7 @@ def _checker(schema: Schema) -> _Check:
     def check(value: Any, path: str) -> Sequence[InvalidSpec]:
         if problem := type_problem_of(value):
             return [InvalidSpec(path, value, advice.for_type(schema, value, problem))]
-        # Do not check the entries of a list that is too long: report one problem, not a hundred thousand.
+        # Bounds come before the entries, so that a list that is too long gives one problem, not thousands.
         for holds, remedy in bound_tests:
             if not holds(value):
                 return [InvalidSpec(path, value, bounds.remedy or remedy)]
@@ -116,6 +116,7 @@ def _duplicate_entries(bounds: Bounds, value: Any, path: str) -> Iterator[Invali
         key = tuple(item.get(name) for name in bounds.map_keys) if isinstance(item, Mapping) else ()
         if not all(isinstance(part, str) for part in key):
             continue  # the type check refuses it
+        # The key is empty if the entry is no mapping.
         if key and key in seen:
             names = " and ".join(bounds.map_keys)
             yield InvalidSpec(json_path(path, index), item, f"each {names} may occur once")
@@ -136,7 +137,7 @@ def _bound_tests(schema: Schema) -> Iterator[tuple[Callable[[Any], object], str]
             f"write a whole number from {low} to {high}",
         )
     if bounds.pattern is not None:
-        # Python's `$` also matches before a final newline, RE2's does not.
+        # Replace a final `$` with `\Z`: Python's `$` also matches before a last newline, the server's not.
         pattern = re.compile(re.sub(r"\$$", r"\\Z", bounds.pattern))
         yield pattern.search, f"it must match {bounds.pattern}"
     if bounds.format == "date-time":

@@ -79,12 +79,19 @@ class ReconcileContext(ABC):
 
     @property
     def may_keep_host(self) -> bool:
-        """Whether `keeps_host` is true, or may be true because an object could not be read."""
+        """Whether `keeps_host` is true, or may be true because an object could not be read.
+
+        This default is `keeps_host`. The subclass for Cluster API adds the case of an unreadable Machine.
+        """
         return self.keeps_host
 
     @property
     def has_host(self) -> bool:
-        """Whether the host is lent, or still being given back. If that is unknown, status decides."""
+        """Whether the host is lent, or still being given back. If that is unknown, status decides.
+
+        A plain Node is back as soon as `keeps_host` is false. The subclass for Cluster API overrides this,
+        because its host is back only when the deleted Machine and the infrastructure object are gone.
+        """
         return self.keeps_host
 
     @property
@@ -110,9 +117,10 @@ class ReconcileContext(ABC):
 
     @property
     def may_record_node(self) -> bool:
-        """Whether `status.nodeRef` may name the Node now. After that, no request on it counts as stale.
+        """Whether `status.nodeRef` may name the Node now.
 
-        A subclass returns False while the Node has a reclaim request that was meant for an earlier Machine.
+        Once status names the Node, each reclaim request on the Node counts. So the subclass for Cluster API
+        returns False while the Node has a stale request, which was meant for an earlier Machine.
         """
         return True
 
@@ -135,7 +143,8 @@ class ReconcileContext(ABC):
     def is_due_back_now(self) -> bool:
         """Whether the host must be given back at once, without a drain.
 
-        A hold counts only if it is the rule that decides the target.
+        That is so if the target says so, as for the kill switch, or if a hold is the rule that decides the
+        target.
         """
         return self.target.manner is Manner.NOW or self.target.decider is Decider.RECLAIM
 

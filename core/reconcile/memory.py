@@ -104,11 +104,12 @@ class Memory:
         return deadline if deadline > now else None
 
     def head_start_until(self, now: float, *, owner_waits: bool) -> float | None:
-        """Return until when `Reconciler.stop_work` leaves the pods to the normal removal; None for no wait.
+        """Return when the normal removal's head start ends; None if it has ended, or no owner waits.
 
         `owner_waits` says that a reclaim or the kill switch wants the host back. From the first such call,
-        the reconcile has `HEAD_START` seconds to end the pods. Then this sets `stops_work`, and `stop_work`
-        deletes them itself. Without `owner_waits`, all of that is reset. Times are monotonic.
+        the normal removal has `HEAD_START` seconds to end the pods. After that, this method sets
+        `stops_work`, and `Reconciler.stop_work` deletes the pods directly. A call without `owner_waits`
+        resets the timer and `stops_work`. Times are monotonic.
         """
         if not owner_waits:
             self.owner_waits_since = None
@@ -181,7 +182,8 @@ class Memory:
             return None
         node = value_of(obs.node)
         changed_at = node.ready_changed_at if node is not None else None
-        # A stale cache shows a transition from the time of the outage only after its end.
+        # Remember a change of the Node's readiness that happened during the period. A stale cache may show it
+        # only after the period has ended, at `confirmed_at`.
         if changed_at is not None and (self.confirmed_at is None or changed_at <= self.confirmed_at):
             self.ready_changed_at = changed_at
         return Unseen(
@@ -191,7 +193,8 @@ class Memory:
     def found_status_correct(self, now: datetime) -> None:
         """Record the first time at which the stored status needed no write and no action.
 
-        For a new leader, that time ends the period without a controller in `status.record`.
+        `status.record`, the machine's history, accounts for the gap between two leaders. For the new leader,
+        the gap ends at this time.
         """
         if self.confirmed_at is None:
             self.confirmed_at = now
@@ -211,7 +214,7 @@ class Memory:
         elif not outcome.outdated:
             self.failure = None
         failure_has_ended = had_failure and self.failure is None
-        # The watch of the pods may begin later than the next step.
+        # Requeue after an eviction too: the watch of the pods may not have begun, and would not report it.
         return blocked_have_changed or bool(outcome.evicted) or failure_has_ended
 
     def _remember_failure(self, failed: StepFailed, now: datetime) -> None:
@@ -250,6 +253,7 @@ class Memory:
         times: list[datetime | float] = []
         if decision.wake_at is not None:
             if _waits_for_a_duration(decision.status):
+                # Use the monotonic clock, so that setting the wall clock does not prolong the wait.
                 times.append(monotonic + (decision.wake_at - now).total_seconds())
             else:
                 times.append(decision.wake_at)
@@ -257,7 +261,7 @@ class Memory:
         if retry_at is not None and retry_at > now:
             times.append(retry_at)
         if self.blocked:
-            # No event says when a PodDisruptionBudget would allow an eviction.
+            # Retry refused evictions with back-off: no event says when a PodDisruptionBudget would allow one.
             doublings = min(self.tries - 1, 10)
             times.append(monotonic + min(_LONGEST_EVICTION_RETRY, _FIRST_EVICTION_RETRY * 2**doublings))
         return tuple(times)
@@ -308,15 +312,16 @@ class Memory:
         """
         if pod.uid not in self.forced:
             return attrs.evolve(pod, deleting=True)
-        # Only a first deletion forces a pod.
+        # `pod.forced` means that the pod's first deletion was short. If the pod was being deleted already,
+        # ours was not the first, and has only shortened the grace period.
         return attrs.evolve(pod, deleting=True, forced=pod.forced or not pod.deleting, shortened=True)
 
     def _pod_ages(self, obs: Observation, now: datetime, monotonic: float) -> Mapping[str, timedelta]:
         """Return for how long this process has seen each pod that a drain has to end, by uid.
 
-        It remembers when it first saw each one. Pods of the first list also get the time for which status has
-        reported them, so that a restart of the controller does not reset their age. The age of a pod restarts
-        if it gains or loses the label that skips drains.
+        `pods_since` remembers when each pod was first seen. If it is empty, as after a restart of the
+        controller, a pod begins with the time for which status has reported it. The age of a pod restarts if
+        the pod gains or loses the label that skips drains.
         """
         if isinstance(obs.pods, Unknown):
             return {}
@@ -333,7 +338,10 @@ class Memory:
 
 
 def _waits_for_a_duration(status: ScheduledMachineStatus) -> bool:
-    """Whether a removal, or the wait for a steady answer, runs. Setting the clock must not prolong these."""
+    """Whether the machine waits for a length of time, and not for a time of day.
+
+    That is so during a removal, and while a provider's new answer is ignored until it has been steady.
+    """
     spot = status.spot_schedule
     return status.shutdown is not None or (spot is not None and spot.ignored_answer is not None)
 
@@ -346,8 +354,8 @@ def _is_short_deletion(action: Action) -> TypeGuard[DeletePod | EvictPod]:
 def _seconds_in_status(obs: Observation, pod: PodView, now: datetime) -> float:
     """Return the seconds for which an earlier controller may have seen a pod on a closed Node.
 
-    That is the time since both the pod has arrived and status has reported PodsOnClosedNode; else 0. It keeps
-    a restart of the controller from resetting the pod's age.
+    They count from the pod's arrival, or from when status began to report PodsOnClosedNode, whichever is
+    later. They are 0 if either time is missing. So a restart of the controller does not reset the pod's age.
     """
     undisturbed = condition(obs.machine.status.conditions, reasons.NODE_UNDISTURBED)
     if undisturbed is None or undisturbed.reason != reasons.PODS_ON_CLOSED_NODE:

@@ -72,7 +72,9 @@ def week_of(days: SevenDays) -> Week:
     three_weeks = [(start + shift, end + shift) for shift in (-WEEK, 0, WEEK) for start, end in one_week]
     edges = edges_of(three_weeks)
     inside = tuple(edge for edge in edges if 0 <= edge < WEEK)
-    return Week(days, inside, wraps=bisect_right(edges, WEEK - 1) % 2 == 1)
+    # The edges open and close in turn, so the schedule is active after an odd number of them.
+    is_last_second_active = bisect_right(edges, WEEK - 1) % 2 == 1
+    return Week(days, inside, wraps=is_last_second_active)
 
 
 NEVER = week_of(((),) * 7)

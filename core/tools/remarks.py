@@ -87,7 +87,8 @@ def statements(remarks: Sequence[MachineMessage], reason: str) -> list[Statement
     Equal messages share a statement. Different messages with the same summary share one if there are more
     than a few; its text is then that summary. Each message is in exactly one statement, in order.
     """
-    # The message of a trouble has details. The others add only names to their summary.
+    # The message of a trouble has details that its summary lacks, so a few such messages keep their own
+    # lines. Routine messages and those of reclaims add only names, so two of them are summed up already.
     has_details = (
         reasons.row_of(reason).severity is not reasons.ReasonSeverity.ROUTINE and reason not in _OF_RECLAIM
     )

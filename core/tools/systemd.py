@@ -54,21 +54,22 @@ def for_systemd(manifests: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
     """Return the objects for a systemd service: those of a trial, all roles, and a Secret for its token.
 
     One process does the work of the controller and of the providers, so one account has the roles of both.
-    It gets those of the providers by bindings of its own. So all other objects are as in an installation with
-    pods, and the service keeps its roles when Helm takes them over.
+    That account gets the providers' roles by copies of their bindings, named `*-systemd`. The originals stay
+    as in an installation with pods, so the service keeps its roles when Helm takes over the originals.
     """
     objects = for_trial(manifests)
     subjects = [{"kind": "ServiceAccount", **_ACCOUNT}]
     for manifest in manifests:
         is_binding = manifest["kind"] in ("RoleBinding", "ClusterRoleBinding")
-        # First, because the apply takes the next binding from a service of 0.5.0.
         if is_binding and manifest["subjects"] != subjects:
+            # The copy precedes the original. In release 0.5.0, the original named the service's account, so
+            # applying it first would take the role from a running service.
             renamed = manifest["metadata"] | {"name": f"{manifest['metadata']['name']}-systemd"}
             objects.append(copy.deepcopy(manifest | {"metadata": renamed, "subjects": subjects}))
         if is_binding or manifest["kind"] in ("Role", "ClusterRole", "ServiceAccount"):
             objects.append(manifest)
-    # Unlike that of `kubectl create token`, this token does not expire. Kubernetes invalidates an unused one
-    # only if the ServiceAccount lists its Secret.
+    # The token in this Secret does not expire, unlike one from `kubectl create token`. Kubernetes invalidates
+    # an unused token only if the ServiceAccount lists its Secret.
     metadata = {
         "name": CONTROLLER_TOKEN,
         "namespace": SYSTEM_NAMESPACE,

@@ -125,7 +125,8 @@ class EventRecorder:
         series.count += 1
         series.last_monotonic = now
         series.last_at = at
-        if series.is_queued or (series.count > 1 and not self._repeats):
+        skips_repetition = series.count > 1 and not self._repeats
+        if series.is_queued or skips_repetition:
             return
         try:
             self._queue.put_nowait(series)
@@ -181,7 +182,10 @@ class EventRecorder:
             self._queue.task_done()
 
     def _end_series(self, series: _Series) -> None:
-        """End a series, because the server may not have the Event. The next repetition starts a new one."""
+        """Forget a series whose publication has failed, so that its next repetition creates a new Event.
+
+        A recorder that publishes no repetitions (`_repeats`) keeps the series, and so does not retry.
+        """
         if self._repeats and self._series.get(series.content) is series:
             del self._series[series.content]
 

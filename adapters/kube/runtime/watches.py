@@ -244,7 +244,8 @@ class Watches:
             running.served = not unserved.is_set()
             running.denied = None
             self._report_state(stream, running)
-            if math.isinf(reflector.age):
+            has_never_listed = math.isinf(reflector.age)
+            if has_never_listed:
                 # Discovery names the kind, but no list has succeeded. Pause, so as not to flood the server.
                 await self._pause(stream, _ERROR_RETRY_SECONDS)
 
@@ -253,7 +254,8 @@ class Watches:
     ) -> None:
         """Wait until the kind is no longer served, or until discovery finds a better version to watch."""
         while not unserved.is_set():
-            if stream.version in (None, resource.version):
+            watches_preferred_version = stream.version in (None, resource.version)
+            if watches_preferred_version:
                 await unserved.wait()
                 return
             pause = _VERSION_CHECK_SECONDS * JITTER.uniform(0.8, 1.2)
@@ -299,18 +301,19 @@ class Watches:
         )
 
     def _check_reliability(self, stream: WatchSpec[Any], running: _Running) -> None:
-        """Tell a stream's users when it has been forbidden for long, or has recovered from a long failure.
+        """Notify a stream's users if its cache has become unreliable, or is reliable again.
 
-        The reflector calls this after each failure and after a recovery. It updates `running.denied`, which
-        marks the cache as stale. Any other recovery is reported only for a `perishable` stream, whose cache
-        is not trusted during a long failure.
+        The reflector calls this after each failure and after a recovery. The users are notified:
+
+        * when the stream has been forbidden for long, which sets `running.denied`, and when it works again;
+        * when a `perishable` stream recovers from any long failure, during which its cache was not trusted.
         """
         reflector = running.reflector
         was_denied = running.denied is not None
         now = self._clock.monotonic()
         recovered = False
         if reflector is None or reflector.failing is None:
-            # A list that finds no change would wake no user.
+            # The stream works. Report a recovery explicitly: if no object has changed, nothing else does.
             recovered = stream.perishable and now - running.failing_since >= UNRELIABLE_AFTER
             running.denied = None
             running.failing_since = math.inf
@@ -335,7 +338,10 @@ class Watches:
     async def _report_when_synced(
         self, stream: WatchSpec[Any], running: _Running, reflector: Reflector[Any]
     ) -> None:
-        """After the first list, report the objects that vanished since the last reflector, and tell users."""
+        """Wait for a new reflector's first list, and then notify the stream's users.
+
+        Objects that an earlier reflector had, and that the list lacks, are first reported as deleted.
+        """
         await reflector.synced.wait()
         while reflector.served and running.earlier_objects:
             key, old = running.earlier_objects.popitem()
@@ -358,11 +364,11 @@ class Watches:
                 served = False
                 fault = error
             except ApiError as error:
-                # Does not say whether the kind is served.
+                # This error does not say whether the kind is served, so the last state stays.
                 retry_seconds = _ERROR_RETRY_SECONDS
                 served = running.served
                 fault = error
-            # Such as a group that is invalid in a URL path. No code awaits this task, so it must not end.
+            # Any other error, as for a group that is invalid in a URL, would end this task unnoticed.
             except Exception as error:  # noqa: BLE001
                 retry_seconds = _UNSERVED_RETRY_SECONDS
                 served = running.served
@@ -376,7 +382,8 @@ class Watches:
                 running.served = served
                 running.fault = fault
                 self._report_state(stream, running)
-            # Not earlier: discovery caches for that long that a kind was not found.
+            # The jitter only lengthens the pause: discovery caches a missing kind for 30 s, which is as long
+            # as the pause for an unserved kind.
             jitter = JITTER.uniform(1.01, 1.2)
             await self._pause(stream, retry_seconds * jitter)
 

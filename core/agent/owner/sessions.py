@@ -111,8 +111,8 @@ class Session:
     def beside(self, sessions: Iterable["Session"]) -> "Session":
         """Return the session, marked as `displaced` if it is a desktop and another session has its seat.
 
-        A switch to an empty terminal does not displace it.
-        When a displaced desktop gets its screen back, that counts as an unlock.
+        The mark lets `request_reason` count it as an unlock when the desktop gets its screen back. A switch
+        to a text console without a session sets no mark.
         """
         if self.displaced or not (self.is_desktop and _has_lost_seat(self, sessions)):
             return self
@@ -132,8 +132,9 @@ def _has_lost_seat(session: Session, sessions: Iterable[Session]) -> bool:
 def sign_at(session: Session, sessions: Iterable[Session]) -> Sign | None:
     """Return why a person may be using this session; None if it is not in use.
 
-    An unlocked session is in use, unless it is local and another session has its seat. That session
-    counts instead. So light-locker, which only shows a greeter, has locked the desk.
+    An unlocked session is in use, unless it is local and another session is active on its seat. The active
+    session counts instead. So a desk counts as locked under light-locker, which reports no lock and only
+    switches to a greeter. If no session is active on the seat, the result is UNKNOWN.
     """
     if not session.is_unlocked:
         return None

@@ -26,9 +26,10 @@ def on_shortage_read(state: AgentState, event: ShortageRead, _clocks: Clocks) ->
 
 
 def on_scan_finished(state: AgentState, _event: ScanFinished, _clocks: Clocks) -> StepResult:
-    """Forget the last attempted heartbeat, so that a due one is written without waiting (`is_urgent`).
+    """After a scan of the processes, forget which heartbeat the agent has last tried to write.
 
-    A new loan waits for a heartbeat, even if that equals the last one.
+    `is_urgent` delays a heartbeat that equals the last attempt. After a scan it must not: a new loan may be
+    waiting for this heartbeat, whose content can be the same as before.
     """
     return StepResult(evolve(state, heartbeats=evolve(state.heartbeats, tried=None)))
 
@@ -57,7 +58,8 @@ def due_write(state: AgentState, clocks: Clocks) -> WriteHeartbeat | None:
 def is_urgent(state: AgentState, clocks: Clocks) -> bool:
     """Whether a heartbeat is due that should not wait for the next regular sync.
 
-    A heartbeat that equals the last attempt does wait, because it may just have been refused.
+    If the agent has already tried to write the same heartbeat, the next attempt waits for that sync: the API
+    server may just have refused the write.
     """
     write = due_write(state, clocks)
     return write is not None and write.heartbeat != state.heartbeats.tried
@@ -90,7 +92,8 @@ def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
     if undelivered_end(state, clocks) is not None:
         return False
     if node.closed:
-        # The answer includes each waiting match, and a build may never stop matching.
+        # Do not wait for `requests.waiting` to empty: a build may start matching programs all the time, and
+        # the heartbeat's report on the owner accounts for these matches.
         return node.is_asked(clocks.now)
     return state.is_armed and not state.requests.waiting
 
@@ -98,7 +101,7 @@ def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
 def _heartbeat_announcing_stop(state: AgentState, node: NodeState) -> Heartbeat | None:
     """Return the heartbeat that says that a lent host is about to suspend or shut down; else None.
 
-    It lets no pod onto the Node, so it needs no scan.
+    Unlike a full heartbeat, it lets no pod onto the Node, so it does not wait for a scan of the processes.
     """
     if node.closed or not state.is_stopping:
         return None
@@ -114,6 +117,7 @@ def _full_heartbeat(state: AgentState, node: NodeState, clocks: Clocks) -> Heart
     if heartbeat is None or sleep_lock.awaits_logind(state):
         return None
     for trigger, trigger_state in trigger_states(state).items():
+        # `problem` is None until the trigger has a result, and empty if the trigger works.
         if trigger_state.problem is None:
             return None
         heartbeat |= of_feature(trigger, works=not trigger_state.problem)

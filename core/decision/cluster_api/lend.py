@@ -39,9 +39,10 @@ def plan_for(context: CapiContext) -> Plan | Decision:
 def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that it removes `hours-left` and `stays-*` from an uncordoned Node that will leave.
 
-    This applies if the Node's Machine is gone, or if its deletion is paused.
-
-    These labels promise pods a time on the Node that no longer holds.
+    These labels promise pods a time on the Node. The promise no longer holds if the Node's Machine is gone,
+    or if a pause delays the Machine's deletion. A plan that cordons or deletes the Node is not changed, nor
+    one that first needs a live read. If only the cache says that the Machine is gone, return a plan that
+    confirms it.
     """
     is_machine_absent = isinstance(context.capi, Absent)
     if is_machine_absent:
@@ -66,16 +67,19 @@ def _with_hours_withdrawn(context: CapiContext, plan: Plan) -> Plan:
 def _store_reclaim_of_orphaned_node(context: CapiContext) -> Decision | None:
     """Return the decision that stores a reclaim request first seen after the Machine is gone; else None.
 
-    Otherwise the request would be lost when its Node is deleted. Between two windows such a request begins no
-    hold, because the host is not lent then.
+    The request is on the orphaned Node, and would be lost when that Node is deleted. It is ignored if the
+    host is neither wanted nor lent, as between two windows of its schedule.
     """
     node = orphaned_node.orphan_awaited_by_owner(context)
     status = context.status
     request = reclaims.request_on(node)
     if node is None or request is None or not reclaims.accepts_request(context.machine):
         return None
-    lent = context.target.up or is_lent(status)
-    if not lent or context.machine.metadata.deleting or reclaims.may_be_handled(request, status.reclaim):
+    is_wanted_or_lent = context.target.up or is_lent(status)
+    if not is_wanted_or_lent or context.machine.metadata.deleting:
+        return None
+    if reclaims.may_be_handled(request, status.reclaim):
+        # The request may be that of the last reclaim, and must not start a second one.
         return None
     if not context.machine_is_proven_gone:
         return Decision(status=status, confirm=(Part.MACHINE, Part.LAST_NODE))
@@ -95,9 +99,9 @@ def node_to_stop(context: CapiContext) -> NodeView | None:
     """Return the Node whose pods must be stopped at once; None if there is none, or if it may be a user's."""
     if context.joined is None:
         return orphaned_node.orphan_awaited_by_owner(context) if context.machine_is_proven_gone else None
-    # Without a Machine, status may name a Node that a user has taken over.
-    lent = isinstance(context.capi, Present) or is_lent(context.status)
-    return context.joined if lent and context.is_due_back_now else None
+    # If neither our Machine nor status shows a loan, a user may have taken over the Node that status names.
+    is_our_loan = isinstance(context.capi, Present) or is_lent(context.status)
+    return context.joined if is_our_loan and context.is_due_back_now else None
 
 
 def needs_live_machine_read(context: CapiContext) -> bool:

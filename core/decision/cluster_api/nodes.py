@@ -52,7 +52,9 @@ def find_nodes(
 def find_node(machine: MachineView, capi: CapiMachineView | None, nodes: Nodes) -> Known[NodeView]:
     """Return the machine's Node, for `Observation.node`.
 
-    The lookup by provider id comes first, because the Machine may record a wrong Node name.
+    The lookup by provider id comes first, because the Machine may record a wrong Node name. Then follow that
+    name, and the Nodes whose annotations name this machine. `Absent(live=True)` needs no live read to confirm
+    it. That is the result if the Machine refers to no Node; without a Machine, if status refers to none.
     """
     if capi is None:
         ref = machine.status.node_ref
@@ -62,8 +64,8 @@ def find_node(machine: MachineView, capi: CapiMachineView | None, nodes: Nodes) 
         return Present(max(matches, key=lambda node: (node.ready, node.name == capi.node_name)))
     if capi.node_name:
         return nodes.named(capi.node_name)
-    # k0smotron sets the provider id of a Node after it has joined.
     naming_machine = nodes.matching(*names_of(machine.metadata))
+    # A new Node may lack its provider id: k0smotron sets that only after the Node has joined.
     if without_provider_id := [node for node in naming_machine if not node.provider_id]:
         return Present(without_provider_id[0])
     if naming_machine and not capi.provider_id:
@@ -77,7 +79,8 @@ def find_last_node(
     """Return the Node that an earlier Machine may have left behind, for `Observation.last_node`.
 
     Prefer a Node that names this machine or has its former provider id. Otherwise use the Node name in
-    status.
+    status. The result is Unknown if status places the last Node in another Cluster than the spec names now.
+    Else it is Absent while the CAPI Machine, `capi`, exists.
     """
     last = machine.status.last_node
     remembered = last_node_name(machine)
@@ -104,6 +107,7 @@ def our_node(obs: Observation, machine: Metadata, capi: Known[CapiMachineView]) 
     """Return the observed Node if it has our Machine's provider id; else Absent or Unknown.
 
     If the Machine cannot be read, a Node that names this machine counts, unless status records another Node.
+    `Absent(live=True)` needs no live read to confirm it: no Machine of ours refers to a Node then.
     """
     if not isinstance(obs.node, Present):
         return obs.node
@@ -120,7 +124,7 @@ def our_node(obs: Observation, machine: Metadata, capi: Known[CapiMachineView]) 
     if not node.provider_id:
         return Unknown(reasons.NO_NODE_YET, f"Node {node.name} has no provider id yet")
     if not our_provider_id and not capi.value.node_name:
-        # It is left from an earlier Machine, or Cluster API has not recorded it yet.
+        # The Node is left from an earlier Machine, or Cluster API has not recorded it in ours yet.
         return Absent(live=True)
     if not our_provider_id:
         return Unknown(
@@ -143,15 +147,16 @@ def _may_be_users_node(obs: Observation, node: NodeView) -> bool:
 def joined_node(
     obs: Observation, machine: Metadata, node: Known[NodeView], capi: CapiMachineView | None, *, paused: bool
 ) -> Known[NodeView]:
-    """Return `node`, or a Node that names this machine and that Cluster API cannot find yet.
+    """Return the machine's Node, even if no provider id links it to our Machine yet.
 
-    Until then, the machine is not Active. But the Node may have pods, and a reclaim request.
+    `node` is the result of `our_node`, which needs that link. Without the link, the machine is not Active.
+    But its Node may already have pods and a reclaim request, so this returns the observed Node then.
     """
     observed = value_of(obs.node)
     if observed is None or _may_be_users_node(obs, observed):
         return node
     if paused and capi is not None and not capi.provider_id and observed in obs.unclaimed_nodes:
-        # Cluster API records no provider id during a pause, and the owner must not wait for its end.
+        # Cluster API records no provider id during a pause, and the owner must not wait until it ends.
         return obs.node
     awaits_provider_id = isinstance(node, Unknown) and not observed.provider_id
     return obs.node if awaits_provider_id and machine_named_by(observed) in names_of(machine) else node
@@ -160,14 +165,18 @@ def joined_node(
 def needs_pods(machine: MachineView, node: NodeView) -> bool:
     """Whether the controller has to list the pods of this Node.
 
-    It need not while the host is lent, stays lent, and works normally.
+    It has to for a reclaim or a drain, if the agent asks to end pods, if the host sleeps or is unreachable,
+    and if the Node is left from a loan that has ended.
     """
     status = machine.status
     shutdown = machine.status.shutdown
     reclaimed = is_reclaimed(machine, node)
-    if reclaimed or (shutdown is not None and shutdown.manner is Manner.NOW):
-        # The kill switch deletes the Machine first, so it must not wait for the list.
-        return reclaimed and not machine.intent.kill_switch
+    if reclaimed:
+        # The kill switch deletes the Machine first, so it must not wait for the list of pods.
+        return not machine.intent.kill_switch
+    skips_drain = shutdown is not None and shutdown.manner is Manner.NOW
+    if skips_drain:
+        return False
     return (
         shutdown is not None
         or asks_to_end_pods(node)

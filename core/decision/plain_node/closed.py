@@ -16,12 +16,15 @@ from fivespot.core.decision.records import last_node, reclaim_record
 def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason: str, message: str) -> Plan:
     """Return the plan for a Node that stays closed: it ends and reports the pods that must not run there.
 
-    If our taint was removed or has not kept pods out, the plan sets it again and adds a cordon.
+    If our taint was removed or has not kept pods out, the plan sets it again and adds a cordon. During a
+    pause, the plan closes the Node and ends pods only if they must end at once. `state`, `reason` and
+    `message` go into status.
     """
     urgent = pods.must_end_now(context, node)
     unwanted = pods.unwanted(context)
     may_act = urgent or context.paused_by is None
-    taint_has_failed = context.stripped or any(not pod.deleting for pod in unwanted)
+    taint_was_removed = context.stripped
+    taint_has_failed = taint_was_removed or any(not pod.deleting for pod in unwanted)
     plan = keep(context, node, state, reason, message, close=taint_has_failed and may_act)
     pod_endings, wakes = pods.next_pod_endings(context, node, urgent=urgent) if may_act else ((), ())
     if is_asked(node, context.now) and (renewal := wake_renewal(context, node)) is not None:
@@ -40,10 +43,11 @@ def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason:
 def keep(
     context: PlainContext, node: NodeView, state: Existence, reason: str, message: str, *, close: bool = False
 ) -> Plan:
-    """Return a plan that only updates our claim on the Node. With `close`, it also taints and cordons it.
+    """Return a plan that updates our claim on the Node, and ends no pod.
 
-    The claim is the annotations that say which machine lends the Node, and since when. During a pause, only
-    `has-pods` is updated. `state`, `reason` and `message` go into status.
+    The claim is the annotations that say which machine lends the Node, and since when. With `close`, the plan
+    taints and cordons the Node, if that is still needed. Otherwise, during a pause, it updates only
+    `has-pods`. `state`, `reason` and `message` go into status.
     """
     patch = steps.close(context, node) if close else ()
     if not patch:

@@ -38,7 +38,8 @@ from fivespot.core.protocol.pods import ClosedPods
 def unwanted(context: PlainContext) -> list[PodView]:
     """Return the pods that must not stay on a closed Node.
 
-    The label that skips drains exempts a pod, except under the kill switch.
+    The label that skips drains exempts a pod, except under the kill switch. The returned pods have
+    `skips_drain` cleared, so that the functions of a drain do not skip them.
     """
     return [
         attrs.evolve(pod, skips_drain=False) for pod in _pods_to_go(context) if not _is_spared(context, pod)
@@ -56,7 +57,8 @@ def must_end_now(context: PlainContext, node: NodeView) -> bool:
 def _request_applies(context: PlainContext, node: NodeView) -> bool:
     """Whether the Node has a reclaim request that applies to its present pods.
 
-    A request that is older than all of these pods is stale.
+    A request that is older than all of these pods is stale. Its age does not matter if it has no time, if
+    another program has removed our taint (`stripped`), or if `has-pods` has invited a request.
     """
     if not context.machine.intent.reclaim_enabled or request_on(node) is None:
         return False
@@ -67,17 +69,19 @@ def _request_applies(context: PlainContext, node: NodeView) -> bool:
 
 
 def pod_annotations(context: PlainContext, node: NodeView) -> Mapping[str, str | None]:
-    """Return the change of `has-pods` on a closed Node. It also removes a request that is done or stale.
+    """Return the annotations to patch on a closed Node: `has-pods`, and the removal of a needless request.
 
-    The annotation tells the agent whether borrowers' pods are left, and whether a request would end them
-    sooner. Nothing changes while the pods are not listed.
+    `has-pods` tells the agent whether borrowers' pods are left, and whether a request would end them sooner.
+    Nothing changes while the pods are not listed.
     """
     if not isinstance(context.obs.pods, Present):
         return {}
     has_pods = _has_pods_value(context, node)
     if has_pods is ClosedPods.STOPPABLE:
+        # A stale request must go now: once `has-pods` invites requests, it would apply to the new pods.
         removes_request = not _request_applies(context, node)
     else:
+        # If `has-pods` has invited a request, that request is done: it can end no more pods.
         removes_request = _invites_requests(node)
     return {HAS_PODS: has_pods.value if has_pods else None, **(NO_REQUEST if removes_request else {})}
 
@@ -99,7 +103,8 @@ def _has_pods_value(context: PlainContext, node: NodeView) -> ClosedPods | None:
     pods = _pods_to_go(context)
     if any(_is_spared(context, pod) for pod in pods):
         return ClosedPods.STAYING
-    # Each pod that keeps coming back would cost two patches, so the mark stays for their back-off.
+    # If a workload keeps replacing its evicted pods, `has-pods` stays until the next eviction is due.
+    # Otherwise each new pod would cost two patches: one to set the annotation, and one to remove it.
     expects_return = any(
         entry.times > 1 and context.removal_time < entry.evicted_at for entry in context.obs.returning
     )
@@ -109,8 +114,8 @@ def _has_pods_value(context: PlainContext, node: NodeView) -> ClosedPods | None:
 def grace_period_cuts(context: PlainContext, node: NodeView) -> list[DeletePod]:
     """Return the deletions that shorten the grace periods of terminating pods on an unreachable Node.
 
-    This helps if the woken kubelet lists its pods. If it replays its watch, it keeps the first period, so
-    these pods do not count as forced.
+    The host may be asleep. When it wakes, its kubelet uses the shorter period only if it lists its pods anew.
+    If it replays its watch instead, it keeps the first period. So these pods do not count as `forced`.
     """
     if node.reachable:
         return []
@@ -142,10 +147,12 @@ def next_pod_endings(context: PlainContext, node: NodeView, *, urgent: bool) -> 
     else:
         for pod in pods:
             deadline = _deletion_deadline(context, pod)
-            returning = back_off(context, pod, LONGEST_WAIT)
-            drain = drain_of(node, [pod], (), deadline=deadline, now=now, returning=returning)
+            # A pod that replaces an evicted one is evicted only after a back-off, at `evicted_at`.
+            back_offs = back_off(context, pod, LONGEST_WAIT)
+            drain = drain_of(node, [pod], (), deadline=deadline, now=now, returning=back_offs)
             actions += overdue_deletions(drain, node) if now >= deadline else evictions(context, drain, node)
-            wakes += [entry.evicted_at for entry in returning]
+            wakes += [entry.evicted_at for entry in back_offs]
+    # `wakes` are on the clock of `removal_time`, which leaves out jumps of the wall clock. Add those again.
     return PodEndings(actions, [later(at, context.obs.clock_set_by) for at in wakes])
 
 
@@ -159,6 +166,7 @@ def must_keep_finalizer(context: PlainContext, node: NodeView) -> bool:
     always_returning = {entry.owner for entry in context.obs.returning if entry.times >= NEVER_GONE}
     for pod in unwanted(context):
         if controller_of(pod) in always_returning:
+            # Its workload replaces each evicted pod, so the finalizer would stay forever.
             continue
         if not pod.deleting:
             return True
@@ -179,7 +187,8 @@ def condition_of(context: PlainContext, node: NodeView) -> ConditionState | None
     The condition reports the borrowers' pods that are still on a closed Node, and why each kind stays.
     """
     if not (pods := unwanted(context)):
-        # Any borrower can set the label, and no reset ends these pods.
+        # Report the pods that the label for skipping drains has spared: any borrower can set that label,
+        # and no reset of the host ends these pods.
         if spared := _pods_to_go(context):
             return ConditionState("True", reasons.PODS_SPARED, messages.pods_spared(node.name, spared))
         return None
@@ -199,7 +208,8 @@ def _arrivals_message(context: PlainContext, node: NodeView, pods: list[PodView]
 
     Pods of the last loan are not named: they are already terminating.
     """
-    # Pods that keep coming back go by their owner, or each of them would cause a new status and an Event.
+    # Pods that keep coming back are named by their controller, such as a ReplicaSet. With their own names,
+    # each new pod would cause a new status and an Event.
     returning_owners = {entry.owner for entry in context.obs.returning if entry.times > 1}
     name_by_uid = {
         pod.uid: controller_of(pod) if controller_of(pod) in returning_owners else pod.key for pod in pods
@@ -207,6 +217,7 @@ def _arrivals_message(context: PlainContext, node: NodeView, pods: list[PodView]
     text = messages.pods_arrived(node.name, set(name_by_uid.values()))
     stored = condition(context.status.conditions, reasons.NODE_UNDISTURBED)
     if stored is not None and stored.message == text:
+        # Status reports exactly these pods as arrivals. Keep that message while they terminate.
         return text
     arrivals = {
         name_by_uid[pod.uid] for pod in pods if not pod.deleting or controller_of(pod) in returning_owners

@@ -56,7 +56,8 @@ def _copy_on(machine: MachineView) -> _Copy | None:
     copy = _parse_copy(text)
     if copy.machine in (None, meta.key) or machine.spec is None:
         return copy
-    # A move may change the namespace. Without an address, only the name tells the host.
+    # The copy names another machine, but may be ours after a move to another namespace. So compare the hosts;
+    # if the copy has no host, compare the machines' names.
     is_same_host = copy.host == machine.host if copy.host else str(copy.machine).endswith(f"/{meta.name}")
     return copy if is_same_host else None
 
@@ -80,6 +81,7 @@ def restored_hold(context: ReconcileContext) -> Reclaim | None:
     text = context.hold_on_host
     on_node = _parse_copy(text) if text is not None else None
     if on_node is not None:
+        # Of the Node's reason, use only what ends the hold by the present spec: an absence, or a keep's end.
         reason = ends_of_hold(context.machine, on_node.reason).reason_for_host
         on_node = attrs.evolve(on_node, reason=reason or messages.HELD_BY_NODE)
     for copy in (on_machine, on_node):

@@ -82,9 +82,10 @@ def as_wanted(phase: str | None, conditions: Mapping[str, Condition]) -> Conditi
     has_arrived = ready.status == "True" if is_wanted else phase in RESTING
     agent = conditions.get(reasons.AGENT_READY)
     if has_arrived and agent is not None and agent.status != "True":
-        # Otherwise a commit that adds killIfCommands would pass although no agent is installed.
+        # Not True: a GitOps tool would then report success for a commit that adds killIfCommands, although
+        # no agent is installed.
         return ConditionState("Unknown", agent.reason, agent.message)
-    # During a wait, the phase may be the stored one.
+    # Progressing exists only while the controller waits. The phase may then still be that of the old status.
     has_arrived = has_arrived and reasons.PROGRESSING not in conditions
     undisturbed = conditions.get(reasons.NODE_UNDISTURBED)
     if undisturbed is not None and undisturbed.reason in _NOT_CLOSED:
@@ -125,9 +126,11 @@ def _troubles_in_conditions(conditions: Collection[Condition]) -> list[MachineTr
 def _may_be_trouble(each: Condition) -> bool:
     """Whether a condition may be reported as a trouble: it is ours, and does not repeat another one."""
     if each.type == reasons.AS_WANTED:
-        # A later release may repeat a type of condition that this one does not know.
+        # AsWanted repeats the reason of another condition. If a later release has written an unknown reason,
+        # that condition may be of an unknown type too, and only AsWanted can report it.
         return each.reason not in reasons.REASONS
     if each.type == reasons.PROGRESSING:
+        # False means that a wait has stalled. True only repeats what the controller waits for.
         return each.status == "False"
     return each.type != reasons.MACHINE_READY and each.type in reasons.CONDITION_TYPES
 
@@ -141,7 +144,8 @@ def _troubles_in_fields(status: ScheduledMachineStatus, now: datetime) -> Iterat
         ready = condition(status.conditions, reasons.READY)
         if ready is not None and ready.reason == reasons.NODE_DRAINING:
             yield trouble(reasons.DRAIN_BLOCKED, ready.message)
-    # The replacement of a failed Machine reports no fault for a while. That must not reset the alert.
+    # While a new Machine replaces a failed one, no condition reports a fault. Report the retry, so that the
+    # alert about the failed join does not end.
     if status.provisioning is not None and status.provisioning.attempt and is_joining(status):
         yield trouble(reasons.JOIN_RETRIED, messages.join_retried(status.message))
     if agent := reports_owner_not_first(status):
@@ -151,7 +155,8 @@ def _troubles_in_fields(status: ScheduledMachineStatus, now: datetime) -> Iterat
 def due_back(status: ScheduledMachineStatus) -> datetime | None:
     """Return the time after which the host counts as lent too long, from status alone; None for never.
 
-    It is the time from which a controller would report that (`return_deadline.py`).
+    That is `status.returnDeadline`. For a lent host without one, it is `OVERDUE` after the expected end of
+    the loan, when a running controller would report the delay too (`return_deadline.py`).
     """
     if status.return_deadline is not None or not is_lent(status):
         return status.return_deadline
@@ -162,7 +167,8 @@ def due_back(status: ScheduledMachineStatus) -> datetime | None:
 def _expected_end_of_loan(status: ScheduledMachineStatus) -> datetime | None:
     """Return when the loan should end by a status without a `returnDeadline`; None if it has no end."""
     if status.shutdown is not None:
-        # Releases without AsWanted stored no returnDeadline.
+        # Old releases, which wrote no condition AsWanted, stored no returnDeadline. For their status, the
+        # deadline of the removal counts instead.
         is_of_old_release = condition(status.conditions, reasons.AS_WANTED) is None
         return status.shutdown.deadline if is_of_old_release else None
     announced_end = status.next_cleanup
@@ -170,7 +176,7 @@ def _expected_end_of_loan(status: ScheduledMachineStatus) -> datetime | None:
         return None
     spot = status.spot_schedule
     active_since = spot.last_transition_time if spot is not None else None
-    # A provider may leave an announcement in the past, after the change that it announced.
+    # An end that lies before the provider's last change is an old announcement, which it has not removed.
     if active_since is not None and active_since >= announced_end:
         return None
     return announced_end

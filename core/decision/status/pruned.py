@@ -72,7 +72,8 @@ def pruned_of(status: ScheduledMachineStatus, sent: Any, stored: Any) -> Pruned 
     An outdated CRD drops fields silently. `sent` is `status` as JSON, and `stored` the status in the
     response.
     """
-    # The record only reports, so its loss is no fault of each machine. `doctor` names the old CRD.
+    # `status.record` is only a history for reports, so its loss is not reported as a fault of each machine.
+    # `5spot doctor` names the outdated CRD.
     needed = {name: value for name, value in sent.items() if name != "record"}
     lost = sorted(set(lost_fields(needed, stored or {}, "status")))
     if not lost:

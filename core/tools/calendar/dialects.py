@@ -12,9 +12,9 @@ _DATE_LINE: Final = (time(10), time(12))
 def day_meant(at: date, home: tzinfo) -> date:
     """Return the day of an all-day series that an UNTIL, an EXDATE or a RECURRENCE-ID names.
 
-    Exchange writes the day's first instant in UTC, and Google its last second. The author's zone may not be
-    `home`, so the nearest midnight counts. If the time is midnight in no zone, or on both sides
-    of the date line, its day in `home` is returned.
+    The value should be a date. But Exchange writes the day's first instant in UTC, and Google its last
+    second. The author's time zone is unknown, and may not be `home`, the schedule's zone. So this assumes the
+    zone in which the time is a midnight. If there is no such zone, or two, it returns the day in `home`.
     """
     if not isinstance(at, datetime):
         return at
@@ -22,8 +22,11 @@ def day_meant(at: date, home: tzinfo) -> date:
         return at.date()
     ends_day = _ends_day(at)
     midnight = at.replace(second=0) + (_MINUTE if ends_day else timedelta())
-    if midnight.minute % 15 or _DATE_LINE[0] <= midnight.time() <= _DATE_LINE[1]:
+    fits_no_zone = midnight.minute % 15 != 0  # zones differ by quarters of an hour
+    fits_two_zones = _DATE_LINE[0] <= midnight.time() <= _DATE_LINE[1]
+    if fits_no_zone or fits_two_zones:
         return at.astimezone(home).date()
+    # The author's noon of the day that is meant has the same date in UTC.
     to_noon = timedelta(hours=-12 if ends_day else 12)
     return (midnight + to_noon).date()
 
@@ -37,7 +40,7 @@ def end_meant(at: date, home: tzinfo) -> date:
 
 
 def _ends_day(at: date) -> bool:
-    """Whether the time is in the last minute of a day in some time zone, such as 23:59 or 18:29."""
+    """Whether the time is 23:59 in some time zone, as 18:29 UTC is in India. False for a date."""
     return isinstance(at, datetime) and at.minute % 15 == 14  # noqa: PLR2004 - zones differ by quarters of an hour
 
 
@@ -54,7 +57,8 @@ def instant_meant(at: date, zone: tzinfo, clock: time) -> datetime:
 def whole_minutes(start: datetime, end: datetime, home: tzinfo) -> tuple[datetime, datetime]:
     """Return start and end of an event in UTC, rounded outwards to whole minutes.
 
-    An end at 23:59, in its own zone or in `home`, counts as midnight.
+    An end at 23:59, in its own zone or in the schedule's zone `home`, counts as midnight. An event that does
+    not end after its start gets the length 0.
     """
     until_midnight = _LAST_MINUTE in (end.time(), end.astimezone(home).time())
     start = start.astimezone(UTC)

@@ -35,7 +35,9 @@ def chosen(texts: Sequence[str], labels: Mapping[str, Mapping[str, str]]) -> tup
     selectors = []
     for text in texts:
         names = names_in(text)
-        if _nodes_matching(text, labels) or not names:
+        # A bare word can be a Node's name or a label's key. It is a selector if a Node has that label.
+        is_selector = bool(_nodes_matching(text, labels)) or not names
+        if is_selector:
             selectors.append(text)
             continue
         if unknown := [name for name in dict.fromkeys(names) if name not in labels]:
@@ -73,7 +75,8 @@ def _nodes_matching(text: str, labels: Mapping[str, Mapping[str, str]]) -> set[s
 
 def _unknown_node_error(name: str, labels: Mapping[str, Collection[str]]) -> str:
     """Return the error for a word of `--nodes` that names no Node. `labels` has each Node's label keys."""
-    if any(name in keys for keys in labels.values()):
+    is_label_key = any(name in keys for keys in labels.values())
+    if is_label_key:
         return (
             f"--nodes: no Node is called {name}; as a label, it selects no Node together with the other words"
         )

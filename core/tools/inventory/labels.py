@@ -69,12 +69,15 @@ def inherited_columns(pattern: FleetPattern, rows: Sequence[SheetRow]) -> list[s
 def without_host_metadata(
     pattern: FleetPattern, rows: Sequence[SheetRow], label_columns: Sequence[str], keys: Collection[str]
 ) -> tuple[FleetPattern, list[str]]:
-    """Remove the labels and annotations that describe only its own host from the template machine.
+    """Return the template machine without the labels and annotations of its own host, and notes for the user.
 
-    `5spot init` copies that machine, `pattern`, for each host. Return it with notes on what is copied. A
-    label stays if it has the same value in all machines of the file, and its key names no place or person, as
-    `floor` does. It is removed if the sheet has a column of that name: the column replaces it, and an empty
-    cell gives no label. The `keys` of `--label` are removed too, since each Node supplies its own value.
+    `5spot init` copies the template, `pattern`, for each host. A label or annotation is removed if:
+
+    * it describes only the template's host, as `floor` does (`_describes_only_its_host`);
+    * the sheet has a column for its key: each row supplies its own value, or none with an empty cell;
+    * its key is in `keys`, the values of `--label`: each Node supplies its own value.
+
+    The notes say what is not copied, and which labels are.
     """
     replaced_keys = {key for row in rows for key, _ in label_cells(row, label_columns)}.union(keys)
     columns = filled_columns(rows)
@@ -91,7 +94,7 @@ def without_host_metadata(
             removed_pairs.add(f"{key}={value}")
             if place != "metadata.labels":
                 pairs_to_report.add(f"{key}={value} in {place}")
-            elif key not in replaced_keys:
+            elif key not in replaced_keys:  # a label that gets each host's own value needs no note
                 pairs_to_report.add(f"{key}={value}")
     remedy = "; set labels with --label or the column labels" if rows else ""
     notes = [f"not copied: {listed(pairs_to_report, 20)}{remedy}"] if pairs_to_report else []

@@ -128,15 +128,16 @@ def _collision_problems(
 
     For example, `Büro 2` and `Buro-2` would silently become one value.
     """
-    seen: dict[tuple[str, str], tuple[str, int]] = {}
+    first_cells: dict[tuple[str, str], tuple[str, int]] = {}
     for row in rows:
         cells = [
             (key, text, as_label(text)) for key, text in label_cells(row, label_columns) if is_label(text)
         ]
         if namespace := row.cells.get("namespace"):
             cells.append(("metadata.namespace", namespace.lower(), as_name(namespace)))
+        # `text` is what the user wrote, and `value` is what the manifest gets.
         for key, text, value in cells:
-            first, line = seen.setdefault((key, value), (text, row.line))
+            first, line = first_cells.setdefault((key, value), (text, row.line))
             if first != text:
                 remedy = (
                     f"it becomes {value}, like {shown(first)} in line {line}; write both alike, or rename one"
@@ -156,10 +157,10 @@ def _lint_problems(
     for finding in lint(Fleet.from_documents(documents, allowed=allowed)):
         row = rows[finding.file]
         field = finding.field.partition("[")[0]
-        name = _column_of_field(field)
-        if finding.level is Level.ERROR or (finding.level is Level.WARNING and name in row.cells):
+        column = _column_of_field(field)
+        if finding.level is Level.ERROR or (finding.level is Level.WARNING and column in row.cells):
             yield Problem(
-                file=file, line=row.line, object="", field=name, value=finding.value, remedy=finding.text
+                file=file, line=row.line, object="", field=column, value=finding.value, remedy=finding.text
             )
 
 
@@ -176,7 +177,8 @@ def node_problems(
 ) -> Iterator[Problem]:
     """Yield a problem for each valid row whose Node does not exist, or must not be lent.
 
-    `with_machine` names the Nodes that have a machine. One may be missing while its host is installed again.
+    `with_machine` names the Nodes that already have a stored machine. It is no problem if such a Node does
+    not exist: its host may be being reinstalled.
     """
     for row in rows:
         name = as_name(row.cells["name"])

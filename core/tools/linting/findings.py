@@ -53,6 +53,7 @@ class Level(TextEnum):
     # By severity. The order of the texts would put a warning above an error.
     def __lt__(self, other: str) -> bool:
         """Whether this level is less severe than `other`. The order is note, warning, error."""
+        # `_ORDER` begins with the most severe level.
         return _ORDER.index(self) > _ORDER.index(Level(other))
 
     def __gt__(self, other: str) -> bool:
@@ -95,6 +96,7 @@ class Finding:
         It is true if the finding's own namespace is unknown, as for a broken document.
         """
         require("namespace", namespace, str | None, "a name or None")
+        # `object` is `Kind namespace/name`, and has no slash if the namespace is unknown.
         return namespace is None or "/" not in self.object or f" {namespace}/" in self.object
 
     def __str__(self) -> str:
@@ -179,7 +181,8 @@ def _lint_schedules(fleet: Fleet, at: datetime | None) -> Iterator[Finding]:
             for advice in lint_schedule(provider.kind, provider.body["spec"], at=at):
                 field = f"spec.{advice.field}" if advice.field else "spec"
                 level = Level.NOTE if advice.usual else Level.WARNING
-                if ending is None or field != ending.field:
+                is_field_reported = ending is not None and field == ending.field
+                if not is_field_reported:
                     yield _finding(provider, field, advice.value, advice.text, level)
 
 
@@ -308,7 +311,7 @@ def _lint_host_setup(fleet: Fleet) -> Iterator[Finding]:
 def _lint_timing(fleet: Fleet, providers: Providers, at: datetime | None) -> Iterator[Finding]:
     """Yield a finding for each `spec.notice` or `spec.reclaim.rejoin` that does not fit the schedule."""
     for machine, field, value, text in timing_pitfalls(fleet, providers, at):
-        # With `awayFor`, the usual holds end without `rejoin`.
+        # With `awayFor`, most holds end when the owner is away again. `rejoin` then rarely matters.
         is_rare = field == "spec.reclaim.rejoin" and machine.view.intent.away_for is not None
         yield _finding(machine, field, value, text, Level.NOTE if is_rare else Level.WARNING)
     for machine, value, text in unknown_hours(fleet, providers, at):
@@ -370,7 +373,8 @@ def _lint_providers(fleet: Fleet) -> Iterator[Finding]:
     """Find providers without a reference, and those whose answer only their own controller can compute."""
     used = {machine.provider_key for machine in fleet.machines}
     used |= {key for _, _, key in _composite_members(fleet)}
-    # A refused object may have the reference. Deleting the provider would then be wrong.
+    # An invalid machine or composite is missing from the fleet, but may refer to a provider that seems
+    # unused. The finding says so, or the user might delete that provider.
     all_references_known = not any(
         problem.object.startswith((SCHEDULED_MACHINE.name, COMPOSITE.name)) for problem in fleet.problems
     )

@@ -103,9 +103,10 @@ class FakeCluster:
             case act.CopyHold():
                 annotations = _merged(self.machine.metadata.annotations, {RECLAIM_HOLD: action.text})
                 self.machine = _with_metadata(self.machine, annotations=annotations)
-            case act.ForgetHost() if (host := self.infrastructure) is not None:
-                annotations = _merged(host.metadata.annotations, {HOST_IN_USE: action.user})
-                self.infrastructure = attrs.evolve(_with_metadata(host, annotations=annotations), host="")
+            case act.ForgetHost() if (remote := self.infrastructure) is not None:
+                # Clear the RemoteMachine's address, and record which other object uses that host.
+                annotations = _merged(remote.metadata.annotations, {HOST_IN_USE: action.user})
+                self.infrastructure = attrs.evolve(_with_metadata(remote, annotations=annotations), host="")
             case act.Create():
                 self._create(action, now)
             case act.Delete():

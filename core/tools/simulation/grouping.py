@@ -196,10 +196,12 @@ def _rows_of_host(sharing: Sequence[Machine], script: Script) -> tuple[Hashable,
     rows: dict[Hashable, list[Machine]] = {}
     for machine in sharing:
         events = script.get(machine.key, ())
-        # `reclaim_times.py` handles the time of a single reclaim.
+        # The times of the events must be equal too. The exception is a single reclaim of a machine that has
+        # its host alone: `reclaim_times.py` derives the histories for different times.
         times = () if len(sharing) == 1 and is_one_reclaim(events) else tuple([event.at for event in events])
         fingerprint = (_fingerprint(machine, events), times)
-        waits_for_host = (fingerprint, False) in rows
+        key_of_first_row = (fingerprint, False)
+        waits_for_host = key_of_first_row in rows
         rows.setdefault((fingerprint, waits_for_host), []).append(machine)
     return tuple(rows), list(rows.values())
 
@@ -250,8 +252,9 @@ def _with_placeholders(machine: Machine, name: str, host: str) -> Machine:
 def _as_member(machine: Machine, words: Mapping[str, str]) -> Member:
     """Return a machine as a member of a group for which one representative is simulated.
 
-    `words` maps each placeholder in the representative's messages to this machine's own name or host. Its
-    Node is added. Its stored message gets the placeholders, so that members' messages can be compared.
+    `words` maps each placeholder in the representative's messages to this machine's own name or host. This
+    adds the placeholder for the machine's Node. In the message of the machine's status, it replaces these
+    names with their placeholders, so that the messages of members can be compared.
     """
     status = machine.view.status
     node = machine.view.intent.node_name or (status.node_ref.name if status.node_ref is not None else "")
@@ -290,7 +293,7 @@ def _fingerprint(machine: Machine, events: Sequence[ScriptEvent]) -> Hashable:
     view = machine.view
     meta = machine.view.metadata
     annotations = frozenset((key, value) for key, value in meta.annotations.items() if may_decide(key))
-    # Earlier reclaims lengthen the hold after a new one.
+    # `status.reclaim` matters only with scripted events: past reclaims lengthen the hold after a new one.
     script = (view.status.reclaim, *[(_OF_EVENT(it), repr(it.spec)) for it in events])
     return (
         (meta.namespace, meta.finalizers, annotations, machine.cluster, bool(view.host)),
@@ -311,7 +314,7 @@ def _anonymous_status(view: MachineView, name: str, **changes: Any) -> Scheduled
         if reference := getattr(status, field):
             changes[field] = attrs.evolve(reference, name=name, uid=field)
     if spot := status.spot_schedule:
-        # Each machine has seen a change of its provider at another microsecond.
+        # Round to the minute: each machine has seen the same change of its provider at another microsecond.
         times = tuple(at.replace(second=0, microsecond=0) for at in spot.changed_at or ())
         changes["spot_schedule"] = attrs.evolve(spot, last_transition_time=None, changed_at=times or None)
     if status.provisioning is not None:

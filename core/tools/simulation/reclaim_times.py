@@ -46,9 +46,10 @@ class ReclaimSeries:
         The simulation of a later reclaim resumes from it. Only the latest checkpoint before each reclaim time
         is kept.
         """
-        index = bisect_right(self._times, now)
-        if index not in self._checkpoints or not self._checkpoints[index].has_simulated(now):
-            self._checkpoints[index] = place.checkpoint(now)
+        next_reclaim_index = bisect_right(self._times, now)
+        stored = self._checkpoints.get(next_reclaim_index)
+        if stored is None or not stored.has_simulated(now):
+            self._checkpoints[next_reclaim_index] = place.checkpoint(now)
 
     def checkpoint_before(self, at: datetime) -> Place | None:
         """Return a copy of the last checkpoint before a reclaim at this time; None without one."""
@@ -67,6 +68,7 @@ class ReclaimSeries:
         """
         self._outcomes[at] = (place, None)
         self.next = None
+        # A pending range is a pair of reclaim times. Both are simulated before the times between them.
         while self._pending_ranges and self.next is None:
             self.next = next((time for time in self._pending_ranges[-1] if time not in self._outcomes), None)
             if self.next is None:
@@ -76,7 +78,7 @@ class ReclaimSeries:
         """Derive the histories for the reclaim times between two simulated ones, `early` and `late`.
 
         That works if the two histories are equal, except that the changes which follow from the reclaim have
-        moved with it. Otherwise split the range in two, so that a time in its middle is simulated.
+        moved with it. Otherwise split the range in two, so that a time between them is simulated.
         """
         times = self._times[bisect_right(self._times, early) : bisect_left(self._times, late)]
         early_run, _ = self._outcomes[early]
@@ -95,6 +97,7 @@ class ReclaimSeries:
             self._outcomes |= {at: (early_run, Shift(early, at, moved)) for at in times}
         elif times:
             if change_between:
+                # Reclaims before and after that change differ, so split at the last reclaim time before it.
                 split_at = times[max(0, bisect_left(times, change_between) - 1)]
             else:
                 split_at = times[len(times) // 2]

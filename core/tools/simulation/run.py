@@ -72,7 +72,7 @@ def simulate(
         raise InvalidSpec("end", format_instant(end), f"simulate at most {MAX_LENGTH.days} days (ten years)")
     events = read_script(_script_entries(script), fleet, start)
     events_by_machine = grouped((it for it in events if it.at < end), lambda it: it.machine or "")
-    provider_events = events_by_machine.get("", ())
+    provider_events = events_by_machine.get("", ())  # an event without a machine is a provider's
     groups = group_machines(fleet.machines, events_by_machine)
 
     reclaim_series = {
@@ -130,7 +130,11 @@ def _warnings_after_edits(
     answered: Collection[ProviderKey],
     last_instant: datetime,
 ) -> tuple[str, ...]:
-    """Return the warnings about providers after a script's edits, which may refer to other providers."""
+    """Return the warnings about providers with unknown answers, for the fleet as a script has edited it.
+
+    An edit may refer to another provider, so this checks the fleet at the end, and between the edits.
+    `answered` has the providers whose answers the script sets.
+    """
     machines = tuple(Machine(view=places[machine.key].fake.machine) for machine in fleet.machines)
     providers = tuple(simulated.provider for simulated in world.providers.values())
     edited = Fleet(machines=machines, providers=providers)
@@ -246,7 +250,11 @@ def _outcomes_by_machine(
 def _with_ignored_marked(
     events: Sequence[ScriptEvent], places: Mapping[str, Place], end: datetime
 ) -> Iterator[ScriptEvent]:
-    """Yield the events of a script, with `ignored` set on each one that had no effect."""
+    """Yield the events of a script, with the reason in `ignored` for each one that had no effect.
+
+    An event from `end` on is left out if it only ends a lasting event, as `readable` ends `unreadable`.
+    """
+    # `place.ignored` has one entry for each event of the machine, in order; it is empty if the event worked.
     ignored = {key: iter(place.ignored) for key, place in places.items()}
     for event in events:
         if event.at < end:

@@ -41,7 +41,7 @@ class Child:
         return self.watches.reflector(NODES)
 
     def named(self, name: str) -> Known[NodeView]:
-        """Return the cached Node of this name."""
+        """Return the cached Node of this name; Absent also while there is no cache of Nodes."""
         return cached_view(nodes, None, name) if (nodes := self.nodes) is not None else Absent()
 
     def matching(self, *lookup_keys: str) -> list[NodeView]:
