@@ -33,6 +33,7 @@ def refuse_too_many(calendars: Sequence[Any], components: Sequence[str], begin: 
     for part in _components_named(calendars, components):
         for rule in lines_of(part, "RRULE"):
             rule_label = f"{name_of(part)}: RRULE {rule.to_ical().decode()[:100]}"
+            # An event of several days counts once for each day, up to the length of the requested range.
             days_per_occurrence = max(1, min(part.duration, end - begin).days) if part.name == "VEVENT" else 1
             try:
                 for start in _starts(rule, _naive(part["DTSTART"].dt), _naive(end)):
@@ -64,7 +65,9 @@ def _require_within_limits(in_range: int, since_start: int) -> None:
 
 
 def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
-    """Return the starts of a rule before `end`. Zones are ignored, so the count is approximate.
+    """Return the start of each occurrence of an iCalendar RRULE, from the series' `first` start up to `end`.
+
+    Zones are ignored, so the number of starts is approximate.
 
     Raise ValueError for a rule that names no day, or that dateutil could search for too long.
     """
@@ -79,13 +82,15 @@ def _starts(rule: Any, first: datetime, end: datetime) -> Iterator[datetime]:
         raise ValueError(f"{', '.join(sorted(filters))} is not supported with it; use FREQ=DAILY with BYHOUR")
     parts = rule.to_ical().decode().split(";")
     endless_rule = ";".join(part for part in parts if not part.startswith(("UNTIL", "COUNT")))
-    # dateutil searches until the year 9999 for a day like 30 February. So try the rule shortly before then.
+    # For a day that never comes, like 30 February, dateutil searches until the year 9999. To keep that search
+    # short, first try the rule in a late year that has the same weekdays as the year of `first`.
     probe_start = first.replace(year=_PROBE_YEAR - (_PROBE_YEAR - first.year) % _CYCLE_YEARS)
     if next(iter(rrulestr(endless_rule, dtstart=probe_start)), None) is None:
         raise ValueError("it names no day that exists; correct it, or remove the event")
     last = min([end, *map(_naive, rule.get("UNTIL", []))])
-    count = rule.get("COUNT", [-1])[0]
+    count = rule.get("COUNT", [-1])[0]  # negative without COUNT
     starts = takewhile(lambda start: start <= last, rrulestr(endless_rule, dtstart=first))
+    # One start beyond MAX_SINCE_START is enough for the caller to refuse the rule.
     return islice(starts, min(count, MAX_SINCE_START + 1) if count >= 0 else None)
 
 

@@ -27,10 +27,11 @@ def why_unread(path: Path, read: Collection[str]) -> str | None:
         return None
     if not os.path.isdir(path):  # noqa: PTH112 - Path.is_dir raises
         if path.name.endswith(ENDINGS):
+            # The reader takes every other file with such an ending.
             return "it is a named pipe"
         return f"its name ends in none of {', '.join(ENDINGS)}" if _looks_like_ours(path) else None
     if not path.name.startswith("."):
-        # The reader reports a folder that may not be read.
+        # A real folder is unread only if it could not be opened, which the reader reports itself.
         return "it is a link to a folder" if path.is_symlink() else None
     files = (Path(top, name) for top, _, names in os.walk(path) for name in names if name.endswith(ENDINGS))
     has_ours = any(_looks_like_ours(file) and os.path.realpath(file) not in read for file in files)

@@ -114,11 +114,12 @@ class MemoryLimits:
                 banned_from_swap |= dict.fromkeys(limited_pods, Party.PODS)
                 if bans_owner_swap and self._groups.runs(group):
                     banned_from_swap |= self._owners
-        # The agent comes first: the controller has to mark a pod before its Job counts it as failed.
+        # Report before a limit ends a pod: the controller has to mark that pod before its Job counts it as
+        # failed.
         self._report_shortage()
         try:
             written = self._apply_bans_and_limits(banned_from_swap, wanted_limits)
-            self._require_controller(current_limits)
+            self._require_memory_controller(current_limits)
         except FivespotError:
             set_flag_file(self._state / NO_LIMIT, on=True)
             raise
@@ -151,8 +152,8 @@ class MemoryLimits:
         """Return the memory limits for a cgroup of all pods and for single pods, and whether to ban swap.
 
         Single pods get a limit only if they must free memory for the owner; the Node's `own` pods come last.
-        `current` is the group's present limit. The ban is that for the owner's programs. This also updates
-        the group's shortage, and `pause`.
+        `current` is the group's present limit. The second result says whether to keep the owner's programs
+        out of swap. This also updates the group's shortage, and `pause`.
         """
         last_shortage = self._shortages[group]
         freeable_bytes = {}
@@ -163,7 +164,8 @@ class MemoryLimits:
             freeable_bytes = {
                 uid: self._groups.freed_by_end(pod_group) for uid, pod_group in group_by_uid.items()
             }
-            # If a pod has ended since the first reading, another one would end for its memory.
+            # Measure again: a pod may have ended meanwhile. The first reading still counts its memory as
+            # used, so another pod would be ended without need.
             room, usage = self._measure(group)
         now = time.monotonic()
         limit_by_uid, self._shortages[group] = give_way(
@@ -256,7 +258,7 @@ class MemoryLimits:
         if limit is not None and self._groups.exceeds(setting.group, limit):
             self._exceeded[setting] = limit
 
-    def _require_controller(self, readable_limits: Values) -> None:
+    def _require_memory_controller(self, readable_limits: Values) -> None:
         """Raise FivespotError if a group of pods exists, but lacks the cgroup memory controller."""
         for setting in map(self._limit_setting, self._shortages):
             if setting not in readable_limits and (self._cpu / setting.group).is_dir():

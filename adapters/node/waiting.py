@@ -74,13 +74,15 @@ def read_keep(folder: Path) -> Keep | None:
     )
     record = read_state(folder / RECORD_NAME, _parse_keep, _KEEP_LOST)
     if unsent_until is None:
-        # 0.4.0 deletes the file when the Node has the end. If the file is only damaged, the record counts.
+        # Use the record if the Node has its keep, or if `WAITING_NAME` exists but is damaged. Otherwise the
+        # record is stale: an agent of 0.4.0 has written the keep to the Node, and deleted only that file.
         if record and (record.node_uid or waiting_path.exists()):
             return record
         return None
     if record and not record.node_uid and record.until == unsent_until:
         return record
-    # 0.4.0 stores `--cancel` as the time of the write.
+    # An agent of 0.4.0 has written the file, so count the keep's length from the time of that write. For
+    # `--cancel`, that agent stores the time of the write as the end, which gives the length 0.
     seconds = round(unsent_until.timestamp() - waiting_path.stat().st_mtime)
     return Keep(unsent_until, max(seconds, 0))
 

@@ -85,10 +85,12 @@ class Job(Generic[T]):
         return self._attempt.is_queued
 
     def wait(self, seconds: float) -> bool:
-        """Wait at most `seconds`, and return whether the job has a result. Restart it if its read hangs.
+        """Wait up to `seconds` for the job, and return whether it has a result.
 
-        The stuck thread stays behind, and in the new run that read raises Hangs. A run that has ended with
-        Busy, because another thread was in the same read, restarts when that read ends or hangs.
+        Restart the job in two cases:
+
+        * Its `guarded` read hangs. The stuck thread stays behind, and in the new run that read raises Hangs.
+        * Its run has ended with Busy, and the other thread's read that caused this has ended or hangs.
         """
         attempt = self._attempt
         has_run_ended = attempt.running.acquire(timeout=seconds)
@@ -96,7 +98,7 @@ class Job(Generic[T]):
             attempt.running.release()
             if not isinstance(attempt.error, Busy):
                 return True
-            time.sleep(seconds)
+            time.sleep(seconds)  # give the other thread's read time to end
         awaited_read = attempt.read
         if awaited_read is None:
             return False
@@ -139,7 +141,8 @@ def guarded(
     Args:
         name: identifies the read, for example by its path.
         read: the function that performs the read.
-        subject: returns what the name means now: a pid may pass to another process while a read hangs.
+        subject: returns the identity of the thing that `name` refers to now. While a read hangs, the pid in
+            its path may pass to another process, whose read may begin. The default returns a constant.
         limit: the read does not begin while this many others wait.
 
     Raises:
@@ -207,7 +210,8 @@ class _Pool:
         wake.acquire()
         while True:
             with self._lock:
-                # Under the lock: the caller's next job has to find this worker idle.
+                # Tell the caller that its job has ended while the pool is locked. So the caller's next job
+                # finds this worker idle, and starts no further thread.
                 if attempt is not None:
                     attempt.running.release()
                 attempt = self._queue.popleft() if self._queue else None

@@ -18,8 +18,10 @@ T = TypeVar("T", bound=Hashable)
 def use_of_host(machine: MachineView, host: str, *, created: bool) -> str:
     """Return why no other machine may have this machine's host now, as a message; empty if one may.
 
-    `created` says that its CAPI Machine exists or is being created, which status records later. The other
-    objects do not count: they leave the host alone, and two interrupted creates would block each other.
+    `created` says that its CAPI Machine exists or is being created, which status records only later.
+
+    A bootstrap or infrastructure object alone does not take the host: without a Machine, it changes nothing
+    there. Also, two machines whose creates were interrupted before the Machine would block each other.
     """
     name = machine.metadata.name
     status = machine.status
@@ -149,7 +151,8 @@ class Hosts:
         # A host that is in use stays the machine's, even if its address is edited.
         if not self._why_host_is_taken(key):
             self._index_host(key)
-        # After a restart, only the infrastructure object has the address from before such an edit.
+        # A restart of the controller loses the index, and the spec may have been edited during the loan. So
+        # while the CAPI Machine exists, the address in its infrastructure object wins.
         view = self._views.get(key)
         if view is not None and self._exists(view):
             installed_host = self._installed(view)

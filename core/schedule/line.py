@@ -31,7 +31,8 @@ class Line(Protocol):
 def edges_of(segments: Iterable[tuple[int, int]]) -> list[int]:
     """Merge `(start, end)` ranges, and return their boundaries in ascending order: start, end, start, end.
 
-    Ranges that overlap or touch are joined. So a time is inside if an odd number of boundaries is not later.
+    Ranges that overlap or touch are joined. So a time is inside a range if the number of boundaries at or
+    before that time is odd.
     """
     edges: list[int] = []
     for start, end in sorted(segments):

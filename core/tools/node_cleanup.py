@@ -67,12 +67,15 @@ def cleanup_of(
     cleanup = _full_cleanup(document, node)
     if not cleanup.removed:
         return None
-    # A machine that loses its consent can no longer give the host back.
+    # Spare a Node that a machine still names. The cleanup removes the consent label, and without that label
+    # the machine could no longer give the host back.
     lenders = [each["metadata"] for each in machines if plain_node(each) == node.name and not secret_of(each)]
     if lenders:
         key = f"{lenders[0]['namespace']}/{lenders[0]['name']}"
         return Cleanup(node=node.name, spared=f"ScheduledMachine {key} exists again; remove it from Git")
-    if consent and claim.startswith(f"{consent}/") and claim not in deleted:
+    has_valid_claim = bool(consent) and claim.startswith(f"{consent}/")
+    if has_valid_claim and claim not in deleted:
+        # The claim is of no machine of this cluster, so a controller in another cluster lends the Node.
         return Cleanup(node=node.name, spared=f"in another cluster, {messages.claimed(node.name, claim)}")
     return cleanup
 

@@ -126,7 +126,8 @@ class Outages:
     def blocks(self, machine: MachineView) -> bool:
         """Whether an outage keeps an override or a release of this machine from taking effect now.
 
-        Neither needs a provider, and Cluster API removes a host also if its Node is out of our reach.
+        A stopped provider does not: neither change needs its answer. A Node that the controller cannot act on
+        counts only if it is a plain Node, because Cluster API removes a host without our access to its Node.
         """
         return bool(self.no_leader or (machine.intent.node_name and node_outage(machine)))
 
@@ -152,7 +153,7 @@ def node_outage(machine: MachineView) -> NodeOutage | None:
     if unreachable_condition is None:
         return None
     is_connected = status.connection_kept
-    if is_connected is None:
+    if is_connected is None:  # status lacks the field, so judge by the condition
         is_connected = reports_kept_connection(unreachable_condition)
     if is_connected:
         return None
@@ -219,8 +220,9 @@ def stopped_providers(
     }
     for lease, result in leases:
         affected = {provider for provider in stopped if _lease_covers(lease, provider)}
-        # A composite may depend on each provider that has a process of its own.
-        if affected and lease != PROVIDER_LEASE:
+        runs_only_some_providers = lease != PROVIDER_LEASE
+        if affected and runs_only_some_providers:
+            # The composite provider may run in another process, but may need answers from the stopped ones.
             affected.add(BY_KIND[COMPOSITE.name].name)
         if keys := tuple(each.metadata.key for each in machines if provider_of(each) in affected):
             message = f"{result.message}; without a provider, no window opens or closes"

@@ -28,8 +28,9 @@ async def account_kubeconfig(gateway: Gateway, context: Context) -> str:
         FivespotError: there is no token, or the server at this address refuses it.
     """
     data = await _wait_for_token_data(gateway)
-    # A token that never expires must not go to a server that is not verified.
     if context.insecure:
+        # The context skips TLS verification, but a token that never expires must go only to a verified
+        # server. So use the cluster's authority from the Secret.
         authority = data.get("ca.crt")
     else:
         authority = base64.b64encode(context.authority.content).decode()

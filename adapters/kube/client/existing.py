@@ -117,7 +117,8 @@ async def _list_without_status(
 ) -> list[Object]:
     """List the objects of a resource, without their status; none if its CRD is not installed.
 
-    If the CRD exists but is not served yet, wait for it. Otherwise the next `kubectl apply` would fail.
+    If the CRD exists but is not served yet, wait until it is: the user's next `kubectl apply` would fail
+    before then. `fields` is a field selector.
     """
     for _ in range(int(_SERVED_SECONDS / _POLL_SECONDS)):
         with contextlib.suppress(NotFound):

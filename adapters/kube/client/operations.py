@@ -253,9 +253,10 @@ class Operations:
         return await self._patch(target, query, body, "application/merge-patch+json")
 
     async def own_fields(self, resource: Resource, body: Mapping[str, Any], field_manager: str) -> Object:
-        """Send a server-side apply with force. Unlike a patch, it also owns unchanged fields.
+        """Make `field_manager` an owner of all fields in `body`, by a server-side apply with force.
 
-        The body names the object. With its uid, a deleted object is not created again.
+        A patch would take only the fields whose values it changes. The body names the object. If the body
+        has the object's uid, the apply does not create a deleted object again.
         """
         target = _PatchTarget(resource, body["metadata"]["namespace"], body["metadata"]["name"])
         query = {"fieldManager": field_manager, "force": "true"}

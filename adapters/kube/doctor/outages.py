@@ -116,6 +116,7 @@ async def with_waiting_owners(
 
 async def nodes_named(gateway: Gateway, names: Collection[str]) -> dict[str, NodeView]:
     """Return those of these Nodes that exist."""
+    # Read a few Nodes by name. For more, send one list without a selector.
     selectors = [f"metadata.name={name}" for name in sorted(names)] if len(names) <= _FEW_NODES else [None]
     bodies: list[Object] = []
     for selector in selectors:

@@ -32,15 +32,18 @@ async def admission_policies(
     as_controller: bool,
     optional: bool = False,
 ) -> list[CheckResult]:
-    """Check that the cluster enforces these policies. The controller needs no permission to read them.
+    """Check that the cluster enforces the `shipped` admission policies.
 
-    An `optional` policy is checked only if it exists: this installation does not need it.
+    `as_controller` says that the check runs with the controller's account. That account needs no permission
+    to read policies, so a refusal is no problem then. With `optional`, this installation does not need the
+    policies, and each is checked only if it exists.
     """
     try:
         policies, bindings = [list((await gateway.list(kind)).each()) for kind in _KINDS]
     except ApiError as error:
         if as_controller and isinstance(error, Forbidden):
             return [ok(subject, "not checked: only other accounts may read them")]
-        return [] if await sandbox_time(gateway) else [unread(subject, error)]
+        is_sandbox = await sandbox_time(gateway) is not None
+        return [] if is_sandbox else [unread(subject, error)]
     wanted = partly_installed(shipped, [*policies, *bindings]) if optional else shipped
     return enforcement(wanted, policies, bindings, subject) if wanted else []

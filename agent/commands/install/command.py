@@ -173,7 +173,7 @@ def _install_on_host(host_root: str, given: Given, config_path: str, *, while_la
         mistakes = config_mistakes(parse_armed(new.text, config_path)) if new.text is not None else []
         foreign_program = foreign_program_warning(read_file(service.PROGRAM))
         _install(new, program, may_wait=host_root != "/")
-    # The pod's changes are those of the spec.
+    # With --while-labelled, the DaemonSet's pod installs what the spec says, so no loss needs a warning.
     lost_settings = losses(old, new) if old and not while_labelled else ()
     for warning in filter(None, (*lost_settings, foreign_program, *mistakes)):
         click.echo(f"Warning: {warning}", err=True)
@@ -235,7 +235,8 @@ def _check_program_folder() -> None:
             f"a user other than root can replace {service.PROGRAM} through {folder}; "
             f"run `chown root {folder}` and `chmod go-w {folder}`"
         )
-        # Released static files install there, and an upgrade must not leave such a host without an agent.
+        # The static executable only warns. Its earlier releases have installed into such folders, and an
+        # upgrade must not leave those hosts without an agent.
         if not IS_STATIC:
             raise FivespotError(f"{problem}. Nothing was changed")
         click.echo(f"Warning: {problem}", err=True)
@@ -315,7 +316,8 @@ def _on_host(root: str) -> Iterator[None]:
         raise FivespotError(
             "only root can change the services of this host; use sudo, with the whole path of this program"
         )
-    # Python imports a codec at its first use, and finds none of its modules in another root.
+    # Parse a dummy configuration, only to load the codec that parsing needs. Python imports a codec at its
+    # first use, and cannot find its modules after the chroot.
     parse(installed_file(AgentConfig()))
     os.chroot(root)
     os.chdir("/")

@@ -23,9 +23,8 @@ def list_digest(config: AgentConfig) -> str:
 def confirmation(text: str) -> Heartbeat:
     """Return the heartbeat of a healthy agent with this `reclaim.toml`.
 
-    Raise InvalidConfig if the agent would refuse the text.
-    The controller compares its digest with that in the Node's heartbeat, to learn whether the agent uses this
-    list.
+    The controller compares the result's digest with that of the Node's real heartbeat, to learn whether the
+    agent watches the programs in `text`. Raise InvalidConfig if the agent would refuse the text.
     """
     config = parse(text.encode())
     return Heartbeat(digest=list_digest(config), fulfilled=frozenset(config.triggers))

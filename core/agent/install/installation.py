@@ -95,6 +95,7 @@ def installed(
     if options is None and not owner_first:
         return None
     return Installation(
+        # An agent that reads its list from the Node has no list of its own.
         text=None if follows_node(unit) else file or b"",
         last_list=last_list,
         owner_first=owner_first,
@@ -127,10 +128,11 @@ def next_installation(old: Installation | None, given: Given, file: bytes | None
     text = given.text
     if text is None:
         text = file if given.default_text is None else given.default_text
+    takes_over_from_pod = was_installed_by_pod and _OF_THE_POD not in given.options
     if old is None or given.text is not None:
-        old = Installation(text=None)
-    elif was_installed_by_pod and _OF_THE_POD not in given.options and text == file:
-        # The file is a copy of the spec, which the pod would no longer update.
+        old = Installation(text=None)  # no earlier setting is kept
+    elif takes_over_from_pod and text == file:
+        # The file is the pod's copy of the spec, and would no longer be updated. So follow the spec instead.
         text = None
     return Installation(
         text=text,
@@ -200,7 +202,8 @@ def _list_losses(old: AgentConfig, new: AgentConfig) -> Iterator[str]:
     if new_exceptions:
         yield f"the agent has new exceptions, which never take the machine back: {new_exceptions}"
     for trigger in old.triggers:
-        if trigger not in new.triggers and not trigger.annotation:
+        is_set_on_node = bool(trigger.annotation)  # by the controller, whatever the configuration says
+        if trigger not in new.triggers and not is_set_on_node:
             yield f"{trigger.event} no longer takes the machine back; to keep that, add {trigger.option}"
     if old.scope is Scope.ALL and new.scope is not Scope.ALL:
         yield 'programs in pods no longer take the machine back; to keep that, write scope = "all"'

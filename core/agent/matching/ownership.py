@@ -22,8 +22,9 @@ _UPGRADE: Final = re.compile(
 def is_borrowers(facts: ProcessFacts) -> bool:
     """Whether a process or one of its ancestors is in a pod.
 
-    Docker in a privileged pod creates its groups beside `kubepods`, with the same paths as the owner's own.
-    Such a process is a borrower's, and does not show that the owner needs the host.
+    Such a process is a borrower's, and does not show that the owner needs the host. The ancestors matter for
+    Docker in a privileged pod: it creates control groups outside `kubepods`, with the same paths as the
+    owner's Docker.
     """
     return facts.in_pod or any(map(is_pod_cgroup, facts.ancestor_cgroups))
 
@@ -35,9 +36,9 @@ def is_system_job(facts: ProcessFacts, programs: Iterable[bytes], entry: str) ->
 
     Args:
         facts: the process.
-        programs: the paths of its executable, and of the scripts that this interprets.
-        entry: the text of the pattern that matches it. If that names the script's folder, its author wants
-            this script to count.
+        programs: the path of its executable and, for an interpreter, the paths of the scripts that it runs.
+        entry: the entry of the program list that matches the process. If the entry names the system folder
+            of a script, the user has listed that script on purpose, so it is no system job.
     """
     if _UPGRADE.search(facts.cgroup or b""):
         return True

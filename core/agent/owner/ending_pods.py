@@ -46,14 +46,15 @@ def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list
 
     The result is empty if the right commands are in doubt.
 
-    `enabled_service` is the kubelet's unit that starts at a boot, or empty. It counts if no running kubelet
-    is in a unit of its own.
     The owner needs these commands when no controller answers a request. The agent only prints them.
+
+    The commands name the systemd unit of the running kubelet. If no kubelet runs in a unit of its own, they
+    name `enabled_service`: the kubelet's unit that starts at a boot, or empty if there is none.
     """
     running_services = set(_services_with_kubelets(processes))
     kubelet_services = {service for service in running_services if service.startswith(_KUBELET_UNIT_PREFIXES)}
     groups = _groups_of_pods(processes)
-    # Of two clusters on one host, one is the owner's.
+    # The host is in two clusters. One of them is the owner's own, and the agent cannot tell which.
     if len(kubelet_services) > 1 or len(groups) > 1:
         return []
     service = kubelet_services.pop() if kubelet_services else enabled_service
@@ -64,7 +65,8 @@ def ending_lines(processes: Sequence[HostProcess], enabled_service: str) -> list
         f"  sudo systemctl start {service}",
     ]
     if not groups and any(is_pod_cgroup(process.cgroup) for process in processes):
-        # The kubelet's pods may be among these, and to stop only the kubelet would end none.
+        # Pods run, but in no control group that is certainly the kubelet's. So there is no kill command to
+        # offer, and stopping only the kubelet would end no pod.
         return [] if running_services else [f"{service} is stopped.", *undo]
     if not groups and not running_services:
         return [f"{service} is stopped, and no pod runs, so the machine is yours.", *undo]

@@ -36,12 +36,15 @@ class SuspendAlarm(NamedTuple):
 
 
 def loan_alarms(node: NodeState | None) -> tuple[datetime, ...]:
-    """Return when the host has to be awake for an announced loan.
+    """Return the two times at which to wake the host for an announced loan; none without such a loan.
 
-    The count of `awayFor` begins again after a sleep, so the first alarm is that much earlier. The second is
-    for a host that is suspended by hand between the two.
+    The first alarm is `awayFor` and a margin before `wake-at`, because the count of the owner's absence
+    begins again after a sleep. The second is at `wake-at`, in case the host was suspended by hand meanwhile.
     """
-    if node is None or node.wake_at is None or node.wake_at == node.recheck_at:
+    if node is None or node.wake_at is None:
+        return ()
+    if node.wake_at == node.recheck_at:
+        # The schedule may be inactive at that time, so the host wakes only to read its Node again.
         return ()
     away_for = timedelta(seconds=node.away_for.seconds if node.away_for else 0)
     return later(node.wake_at, -away_for - _MARGIN), node.wake_at
@@ -60,10 +63,12 @@ def alarm_at_suspend(
 ) -> SuspendAlarm:
     """Return the extra wake-up alarm for a host that is about to sleep.
 
-    A host that the cluster wants, and that is on mains power, is woken again soon, but only once in each
-    window. A host that would have no timer at all is woken after `_LONGEST_SLEEP`.
-    A window is the time for which the cluster wants the host, until `recheck-at`. `before` has the end of the
-    last one with such a second chance.
+    A window is the time for which the cluster wants the host: from `wake-at` until `recheck-at`. A host that
+    is suspended during a window, and is on mains power, gets a second chance: it is woken again soon, but
+    only once in that window. `before` is the result of the previous suspend, and has the end of the last
+    window with a second chance.
+
+    A host that would have no alarm at all is woken after `_LONGEST_SLEEP`.
     """
     if node is None or not node.wants_timer or _is_abandoned(node, now):
         return SuspendAlarm(None, before.window_end)
@@ -84,12 +89,14 @@ def alarm_at_suspend(
 def awaits_loan(node: NodeState | None, now: datetime) -> bool:
     """Whether the Node is about to be wanted, or is wanted and only waits for the absence of its owner.
 
-    `wanted-until` may be days ahead. So it counts only while the controller renews `wake-at`.
+    The wait begins at the first alarm for the loan, and times out `_LOAN_TIMEOUT` after `wake-at`.
     """
     alarms = loan_alarms(node)
     if node is None or not alarms:
         return False
     first_alarm, wake_at = alarms
+    # While the controller asks whether the owner is away, it renews `wake-at` within each LEASE. Do not wait
+    # for `wanted-until` instead: that may be days ahead, even if the controller has stopped.
     timeout = LEASE if node.is_asked(now) else _LOAN_TIMEOUT
     return first_alarm <= now < later(wake_at, timeout)
 

@@ -87,7 +87,7 @@ def on_call_succeeded(state: AgentState, _event: NodeRead, clocks: Clocks) -> St
             state = heartbeats.record_write(state, write, clocks)
             return StepResult(_schedule_next_sync(state, clocks), (SetProblem("heartbeat", ""),))
         case WriteRequest():
-            return _finish_successful_sync(state, clocks)
+            return _finish_successful_sync(state, clocks)  # which writes a due heartbeat
         case WriteKeep() as written:
             state, actions = keeps.adopt_keep_of_node(state, clocks, written)
         case _:  # ReadNode
@@ -125,7 +125,8 @@ def on_call_failed(state: AgentState, event: CallFailed, clocks: Clocks) -> Step
 def _finish_failed_sync(state: AgentState, event: CallFailed, clocks: Clocks) -> StepResult:
     """End the sync, record the failure as the Node's error, and schedule a retry."""
     is_conflict = event.failure is CallFailure.CONFLICT
-    # After a conflict, the answer to a user waits for the retry.
+    # A user's command, such as `status`, waits until `fresh_as_of` advances. After a conflict, let it wait
+    # for the retry instead of reporting the error.
     fresh_as_of = state.sync.fresh_as_of if is_conflict else state.sync.begun_at
     state = evolve(
         state,
@@ -142,20 +143,22 @@ def on_node_missing(state: AgentState, event: NodeMissing, clocks: Clocks) -> St
     that is in no cluster at all, this is no error.
     """
     why = event.not_joined or f"there is no Node {event.name}; if it has another name, set --node-name"
-    is_deleted = state.known.is_deleted or not event.not_joined
+    is_host_in_cluster = not event.not_joined
+    is_deleted = state.known.is_deleted or is_host_in_cluster
     state = evolve(
         requests.without_handled_matches(state),
         known=KnownNode(name=event.name, absence=why, is_deleted=is_deleted),
         sync=evolve(state.sync, fresh_as_of=state.sync.begun_at),
     )
-    problem = SetProblem("node", why, "info" if event.not_joined else "error")
+    problem = SetProblem("node", why, "error" if is_host_in_cluster else "info")
     return StepResult(_end_sync(state, clocks, needs_retry=False), (problem,))
 
 
 def _begin_sync(state: AgentState, clocks: Clocks) -> StepResult:
-    """Write a due request at once if the cached Node is usable, else read the Node.
+    """Begin a sync: write a due request at once if the cached Node is usable, else read the Node.
 
-    The sync handles only the matches that wait now.
+    The sync handles only the causes to request the host (matches) that wait now. The cached Node is not used
+    after an error, if it is another host's, or while a keep has yet to be written to it.
     """
     sync = evolve(state.sync, begun_at=clocks.uptime, matches=state.requests.waiting, is_urgent=False)
     state = evolve(state, sync=sync)

@@ -16,7 +16,7 @@ from fivespot.core.protocol.request import KEEP_REASON
 def on_matched(state: AgentState, event: Matched, clocks: Clocks) -> StepResult:
     """Request the host because a listed program runs, and restart the count of the owner's absence.
 
-    The program may end before the next check of the host could see it.
+    The count restarts here because the program may have ended by the next periodic check of the host.
     """
     return StepResult(_with_match(restart_absence(state), event.reason, clocks, event.executable))
 
@@ -44,7 +44,8 @@ def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> S
 def on_host_requested(state: AgentState, event: HostRequested, clocks: Clocks) -> StepResult:
     """Request the host for `5spot-agent request`.
 
-    The time is recorded, because the command also releases a sleep lock that waits for a loan.
+    Also record the time. If the agent keeps the host awake for a coming loan, `sleep_lock.py` reads that time
+    and lets the host sleep again.
     """
     state = evolve(state, requests=evolve(state.requests, by_hand_at=clocks.now))
     return StepResult(_with_match(state, f"owner-request: uid {event.uid}", clocks))
@@ -72,9 +73,10 @@ def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResu
 
 
 def expects_request(state: AgentState) -> bool:
-    """Whether a matching program may lead to a request: one would end pods, or the Node is still unknown.
+    """Whether a matching program may lead to a reclaim request now.
 
-    If not, the watcher reports that program again at its next scan.
+    That is so if a request would end pods (`is_armed`), or if the Node is still unknown. Otherwise the
+    watcher reports the program again at its next scan.
     """
     return state.is_armed or _last_known_loan_id(state) is None
 

@@ -70,13 +70,15 @@ def _returned_node(context: CapiContext) -> NodeView | None:
 def _was_just_deleted(context: CapiContext, deleted_at: datetime | None) -> bool:
     """Whether the Machine was deleted so recently that status does not show it yet.
 
-    Later, an unreachable Node proves nothing, because the reset itself makes it unreachable.
+    Only then does an unreachable Node show that the host was off at the deletion. Later, the reset itself
+    makes the Node unreachable. `deleted_at` is the Machine's deletion time; None if it is not being deleted.
     """
     if deleted_at is None:
         return False
     if context.status.phase == Phase.ACTIVE.value:
         return True
-    # The kill switch deletes first, and the write of the status may fail.
+    # For a kill switch, the controller deletes the Machine before it writes status, and that write may fail.
+    # Status may then lag for long, so also limit the time.
     status_lacks_kill = context.machine.intent.kill_switch and not must_leave_now(context.status, asked=False)
     return status_lacks_kill and context.now < later(deleted_at, _UNREACHABLE_AFTER)
 

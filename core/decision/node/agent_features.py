@@ -73,9 +73,11 @@ def ignored_triggers(triggers: Iterable[Trigger], node: NodeView) -> tuple[Trigg
 
 
 def is_overdue(trigger: Trigger, spec: ScheduledMachineSpec, node: NodeView, repeated_for: timedelta) -> bool:
-    """Whether the agent has had enough time to confirm a trigger, if it supported that trigger.
+    """Whether an agent that supports `trigger` would have confirmed it by now.
 
-    The time counts only once the trigger has reached the Node. During a pause, no edit of the spec does.
+    `repeated_for` is how long the heartbeats have kept reporting the same triggers. That time counts only if
+    the Node has the trigger, in an annotation of its own or in the agent's configuration. During a pause,
+    the controller writes no edit of the spec to the Node.
     """
     if trigger.annotation:
         return trigger.annotation in node.annotations and repeated_for >= _ANNOTATION_TIMEOUT

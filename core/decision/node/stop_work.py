@@ -44,8 +44,9 @@ def stop_work(context: ReconcileContext, node: NodeView) -> Group:
 def pod_deletions(context: ReconcileContext, node: NodeView) -> list[DeletePod]:
     """Return the deletions that stop the running pods at once.
 
-    On a host without a reset, only the kubelet ends their containers. So there each pod stays until its
-    kubelet confirms its end, and the back-off of a pod that keeps coming back does not grow.
+    If the host is reset after the loan, as with Cluster API, the deletions are forced. On any other host,
+    only the kubelet ends containers. So there a deleted pod stays until the kubelet confirms its end, and a
+    pod that keeps coming back gets only the short back-off of `stop_times`.
     """
     if context.is_reset:
         deletions = forced_deletions(node, context.pods, context.obs.returning, context.removal_time)
@@ -65,6 +66,7 @@ def stop_times(context: ReconcileContext) -> list[tuple[PodView, datetime]]:
     for pod in context.pods:
         if has_to_go(pod) and not pod.deleting:
             entries = back_off(context, pod, FIRST_WAIT)
+            # The first replacement is deleted at once. `evicted_at` is when to end the next one.
             back_off_ends = [entry.evicted_at for entry in entries if entry.times > 1]
             times.append((pod, min(back_off_ends, default=context.removal_time)))
     return times
@@ -81,10 +83,9 @@ def first_seen(context: ReconcileContext, pod: PodView) -> datetime:
 def back_off(context: ReconcileContext, pod: PodView, longest: timedelta) -> list[ReturningPods]:
     """Return the back-off entry of the pod's controller, as a list of at most one.
 
-    The back-off ends at most `longest` after this pod was first seen, so newer pods cannot prolong it.
-
-    A controller gets an entry if it replaces its evicted pods on the same Node. The entry says when to end
-    the next one.
+    A controller, such as a ReplicaSet, has an entry if it replaces its evicted pods on the same Node. The
+    entry's `evicted_at` says when to end the replacement. In the result, that time is at most `longest` after
+    `pod` was first seen, so newer pods cannot prolong the back-off.
     """
     latest_end = later(first_seen(context, pod), longest)
     owner = controller_of(pod)
@@ -133,12 +134,15 @@ def stop_step(context: ReconcileContext, shutdown: Shutdown, record: Reclaim) ->
     pods_to_go = [pod for pod in pods or () if has_to_go(pod)]
     empty = pods is not None and not pods_to_go
     if pods is None or not all(pod.deleting for pod in pods_to_go):
+        # The pods are unknown, or some still have to be deleted. Record their number once.
         if pods_to_go and not shutdown.remaining_pods:
             shutdown = attrs.evolve(shutdown, remaining_pods=len(pods_to_go))
     elif record.pods_deleted_at is None:
+        # No pod is left to delete. Record that, but only from a live list: a cache may lack pods.
         if obs.pods_cached:
             return StopStep(StopState.UNCONFIRMED, shutdown, record)
-        # The list does not show whether there were pods to stop; `remainingPods` does.
+        # Deleted pods may be gone from the list. There were some if an earlier step has counted them, or if
+        # `stop_work` has deleted them apart from the plan, at `pods_stopped_at`.
         deleted_at = now if shutdown.remaining_pods else obs.pods_stopped_at
         record = attrs.evolve(record, pods_deleted_at=deleted_at, running_pods=unstoppable_pods(pods) or None)
         if deleted_at is None:
@@ -157,11 +161,15 @@ def _is_cluster_out_of_reach(obs: Observation) -> bool:
 def _wait_for_kubelet(
     context: ReconcileContext, shutdown: Shutdown, record: Reclaim, *, empty: bool
 ) -> StopStep:
-    """Return the state STOPPING while the kubelet has time to end the containers, then the state after it."""
+    """Return the state STOPPING while the kubelet has time to end the containers, and then TIME_IS_UP.
+
+    `empty` says that no pod is left that has to go. If only the cache shows that, return UNCONFIRMED instead
+    of TIME_IS_UP.
+    """
     now = context.removal_time
     since = record.pods_deleted_at or record.observed_at or now
     until = later(since, context.policy.pod_stop_wait)
-    # Do not wait if the clock was set back: the owner needs the host.
+    # `now` is before `since` if the clock was set back. Do not wait then: the owner needs the host.
     if since <= now < until:
         return StopStep(StopState.STOPPING, shutdown, record, until)
     state = StopState.UNCONFIRMED if empty and context.obs.pods_cached else StopState.TIME_IS_UP

@@ -61,7 +61,8 @@ def loan_after_keep(
 ) -> datetime | None:
     """Return when a loan that is announced for `at` can begin, postponed to the end of the owner's keep.
 
-    It is None unless the schedule is known to be active then: a provider announces only its next change.
+    With a keep, return None unless the schedule is known to be active at the resulting time. A provider
+    announces only its next change, so nothing is known after `changes_at`.
 
     Args:
         kept_until: the end of `request --until`.
@@ -75,7 +76,8 @@ def loan_after_keep(
     if is_active:
         is_still_active = changes_at is None or at < changes_at
         return at if is_still_active else None
-    return at if at == changes_at else None
+    begins_as_schedule_opens = at == changes_at
+    return at if begins_as_schedule_opens else None
 
 
 def need_of(machine: MachineView, host: HostReport, requested: Request | None, now: datetime) -> OwnerNeed:
@@ -92,7 +94,8 @@ def need_of(machine: MachineView, host: HostReport, requested: Request | None, n
     if (until := host.kept_until) is not None:
         keeping = OwnerCause(messages.kept(intent.node_name, until), Ends(at=until))
     if intent.away_for is not None and (keeping or host.waiting):
-        # A Node that is kept asks its agent only afterwards.
+        # During a keep, the controller does not ask the agent whether the owner is away. So use the general
+        # text: the wait for the owner's absence is still to come.
         text = messages.opens_when_away(intent.away_for.text) if keeping else host.waiting
         presence = OwnerCause(text, Ends(absence=intent.away_for))
     return OwnerNeed(reclaim, keeping, presence, host)

@@ -51,8 +51,8 @@ def plan_for(context: PlainContext) -> Plan:
 def tends_node(context: PlainContext) -> bool:
     """Whether this machine may do the upkeep of the Node.
 
-    If a second machine names the same Node, the upkeep waits for the claim. Otherwise the two could undo each
-    other's changes.
+    If a second machine names the same Node, the upkeep waits until one of the two has written `claimed-by`.
+    Without that wait, the two could undo each other's changes.
     """
     node = context.joined
     return node is not None and (CLAIMED_BY in node.annotations or not context.obs.same_host)
@@ -77,9 +77,9 @@ def _with_taints_of_others(context: PlainContext, plan: Plan) -> Plan:
 
 
 def _with_silent_host(context: PlainContext, node: NodeView, plan: Plan) -> Plan:
-    """Make the plan report NodeNotReady if we wait for the agent's reply, and the host is off.
+    """Make the plan report NodeNotReady if the agent is asked whether the owner is away, but the host is off.
 
-    Only that reply could end the hold.
+    The Node stays closed until the agent replies, and an agent on a host that is off cannot reply.
     """
     if node.ready or not is_asked(node, context.now):
         return plan
@@ -93,6 +93,7 @@ def _with_hold(context: PlainContext, plan: Plan) -> Plan:
     The hold lists the pods that still run.
     """
     record, events = hold_after_reclaim(context)
+    message_describes_hold = plan.reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE
     running: tuple[str, ...] = ()
     if record is not None and held(record) and context.joined is not None:
         if isinstance(context.obs.pods, Present):
@@ -106,7 +107,7 @@ def _with_hold(context: PlainContext, plan: Plan) -> Plan:
         message=f"{messages.pods_survive(running)}; {plan.message}" if running else plan.message,
         reclaim=record,
         events=plan.events + events,
-        scheduled=plan.message if plan.reason == reasons.EMERGENCY_RECLAIM_DISABLED_SCHEDULE else "",
+        scheduled=plan.message if message_describes_hold else "",
         wakes=(*plan.wakes, until) if until is not None else plan.wakes,
     )
 
@@ -137,13 +138,14 @@ def _report_unreadable_node(context: PlainContext, unknown: Unknown) -> Plan:
     """
     name = context.machine.intent.node_name
     status = context.status
-    # The first list may only be slow. The conditions report a fault in any case.
+    # A cluster also counts as unreachable while the first list of its Nodes is merely slow. So a new machine
+    # does not begin as failing for this reason; its conditions still report the fault.
     may_still_join = context.target.up and unknown.reason == reasons.CHILD_CLUSTER_UNREACHABLE
     state = None
     if status.phase is None:
         state = Existence.JOINING if may_still_join else Existence.FAILING
     plan = _report_only(context, state, unknown.reason, messages.node_unreadable(name, unknown.why))
-    # Status names a Node before the first change to it. Without one, nothing is left to undo.
+    # `status.lastNode` is written before the first change to the Node. Without it, nothing is left to undo.
     untouched = status.last_node is None and unknown.reason in _NEVER_HAD_ACCESS
     return attrs.evolve(
         plan,
@@ -165,7 +167,8 @@ def _report_missing_or_refused_node(context: PlainContext) -> Plan:
     missing = Refusal(reasons.NODE_NOT_FOUND, messages.not_found(context.machine.intent.node_name))
     refused = refusal(meta, node) if node is not None else None
     reason, message = refused or missing
-    if node is None and not context.may_join and not meta.deleting:
+    is_switched_off = not context.may_join and not meta.deleting  # disabled, or by its kill switch
+    if node is None and is_switched_off:
         plan = _report_only(context, Existence.GONE, *why_not_lent(context))
     elif context.keeps_host and meta.deleting:
         text = messages.left_open(context.machine.intent.node_name)
@@ -182,8 +185,9 @@ def _clean_up_for_deletion(context: PlainContext, node: NodeView) -> Plan:
 
     The Node stays closed. Otherwise it would be lent for ever.
     """
-    unread = isinstance(context.obs.pods, Unknown) and context.status.last_node is not None
-    if unread or pods.must_keep_finalizer(context, node):
+    has_used_node = context.status.last_node is not None
+    may_have_unseen_pods = has_used_node and isinstance(context.obs.pods, Unknown)
+    if may_have_unseen_pods or pods.must_keep_finalizer(context, node):
         text = messages.awaits_pods(node.name)
         return keep_closed(context, node, Existence.LEAVING, reasons.NODE_DRAINING, text)
     config = value_of(context.obs.agent_config)
@@ -205,8 +209,9 @@ def _clean_up_for_deletion(context: PlainContext, node: NodeView) -> Plan:
 def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
     """Add a time-out to the plan of a machine that is being deleted.
 
-    After it, the plan removes our finalizer if the policy allows that and the Node is closed. Otherwise it
-    tells the user how to remove it.
+    After the time-out, the plan removes our finalizer if the policy allows that and the Node is closed.
+    Otherwise the plan tells the user how to remove the finalizer. The time-out does not apply during a pause,
+    or while the plan waits for a live read.
     """
     meta = context.machine.metadata
     finalizer_removal = drop_finalizer(context)
@@ -221,10 +226,12 @@ def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
     times_out_at = later(meta.deleting_since, removal_timeout + context.policy.cleanup_grace)
     if context.now < times_out_at:
         return attrs.evolve(plan, wakes=(*plan.wakes, times_out_at))
-    # Never while the Node may be open: nothing would close it, or answer its owner.
+    # Keep the finalizer while the Node may be open: no machine would be left to close it, or to answer a
+    # reclaim request.
     if context.policy.force_finalizer_on_timeout and not context.keeps_host:
         return attrs.evolve(plan, groups=(finalizer_removal, *plan.groups))
-    if finalizer_removal in plan.groups and context.obs.failure is None:
+    is_about_to_finish = finalizer_removal in plan.groups and context.obs.failure is None
+    if is_about_to_finish:
         return plan
     remedy = plan.remedy + shared.stuck(shared.remove_finalizers("sm", meta.namespace, meta.name))
     return attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, if_stalled="")

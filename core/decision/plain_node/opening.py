@@ -30,7 +30,8 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
     if (obstacle := _obstacle(context, node)) is not None:
         plan = keep_closed(context, node, Existence.JOINING, obstacle.reason, obstacle.message)
         return attrs.evolve(plan, if_stalled=obstacle.if_stalled or plan.if_stalled)
-    # The scheduler must never find the Node without its other taints. With an agent, they have time.
+    # The scheduler must never find the Node open before the upkeep has set its other taints. A Node with an
+    # agent opens later in any case, after the agent's scan.
     opens_later = _has_agent(context) or lacks_taints(context, node)
     plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
     status = context.status
@@ -38,7 +39,8 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
         status.last_node != plan.last_node or status.reclaim != plan.reclaim or status.shutdown is not None
     )
     events = (cordon_lifted(context, node),) if steps.has_our_cordon(node) else ()
-    # The loan removes a request from the closed Node, so its pods end first.
+    # The patch that begins the loan removes a reclaim request from the Node. So first end the pods that have
+    # to end at once.
     pod_endings = (
         pods.next_pod_endings(context, node, urgent=True).actions if pods.must_end_now(context, node) else ()
     )
@@ -48,7 +50,7 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
             required(*pod_endings), required(*steps.lend(context, node, and_open=not opens_later))
         ),
         events=events,
-        # The Node records the loan, and the next reconcile reports it.
+        # Usually save the write: the Node records the loan, and the next reconcile copies that into status.
         write_status=bool(events) or context.obs.failure is not None or status_is_outdated,
     )
 
@@ -88,6 +90,7 @@ def _open_when_ready(context: PlainContext, node: NodeView) -> Plan:
         return attrs.evolve(plan, wakes=(*plan.wakes, until))
     plan = keep(context, node, Existence.JOINING, reasons.PROVISIONING, messages.opening(node.name))
     if lacks_taints(context, node):
+        # The upkeep sets the Node's other taints first. A later reconcile opens the Node.
         return plan
     return attrs.evolve(plan, groups=(required(*steps.open_(context, node)),))
 

@@ -56,16 +56,27 @@ def owner_annotations(context: ReconcileContext, node: NodeView, step: NodeStep)
 def _is_heartbeat_outdated(
     context: ReconcileContext, node: NodeView, step: NodeStep, *, away_for: str | None, will_ask: bool
 ) -> bool:
-    """Whether the step has to remove the heartbeat: a reply counts only for its own ask."""
+    """Whether the patch for `step` has to remove the Node's heartbeat.
+
+    The heartbeat has the agent's reply to the ask whether the owner is away. An old reply must not count for
+    a new ask. `will_ask` says whether the Node has `wanted-until` after the patch, and `away_for` is its
+    `away-for` then.
+    """
     beat = keys.HEARTBEAT.on(node) or EMPTY_HEARTBEAT
     if will_ask:
+        # The ask begins, or is about another length of absence.
         ask_changes = not is_asked(node, context.now) or away_for != node.annotations.get(names.AWAY_FOR)
     else:
+        # The ask ends, if the Node still has a reply or `wanted-until`.
         ask_changes = bool(beat.confirms(AWAY_FOR)) or names.WANTED_UNTIL in node.annotations
     if step is NodeStep.RETURN:
+        # The loan ends. With `awayFor`, a reply from this loan must not begin the next one.
         return ask_changes or away_for is not None
+    if not context.keeps_host:
+        return ask_changes
+    # A lent Node keeps its heartbeat, unless an old reply "away" could cancel a drain for the owner.
     may_cancel_drain = beat.is_away and context.target.decider is Decider.OWNER
-    return ask_changes and (may_cancel_drain or not context.keeps_host)
+    return ask_changes and may_cancel_drain
 
 
 def _wanted_until_value(context: ReconcileContext, node: NodeView) -> str | None:
@@ -83,6 +94,7 @@ def _wanted_until_value(context: ReconcileContext, node: NodeView) -> str | None
         return None
     if (end := _end_of_offer(facts, context.verdict)) is not None and context.now < end:
         return format_instant(end)
+    # No end lies ahead, so write an expiry time that the controller keeps renewing.
     return format_instant(lease_end(keys.WANTED_UNTIL.on(node), context.now, context.policy))
 
 

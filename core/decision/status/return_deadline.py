@@ -59,7 +59,8 @@ def _by_announcement(context: ReconcileContext) -> Return:
         return _NOT_DUE
     deadline = later(end, OVERDUE)
     if context.now < deadline:
-        # Not stored yet: it would shorten the time of a removal that begins punctually.
+        # Keep this deadline out of status. A stored deadline never moves later, so a removal that begins
+        # punctually would not get its full time.
         return Return(late_at=deadline)
     why = messages.end_not_confirmed(context.spot.held_from)
     return Return(deadline=deadline, late_at=deadline, condition=_late_condition(deadline, why))
@@ -85,11 +86,12 @@ def _by_removal(context: ReconcileContext, why: str) -> Return:
     deadlines = [
         later(since, allowed).replace(microsecond=0) for since, allowed in causes if since is not None
     ]
-    earlier_deadlines = filter(None, (context.status.return_deadline, context.obs.return_deadline))
-    deadline = min([*deadlines, *earlier_deadlines])
+    previous_deadlines = filter(None, (context.status.return_deadline, context.obs.return_deadline))
+    deadline = min([*deadlines, *previous_deadlines])
+    deadline_by_wall_clock = later(deadline, context.obs.clock_set_by)
     return Return(
         deadline=deadline,
-        late_at=later(deadline, context.obs.clock_set_by),
+        late_at=deadline_by_wall_clock,
         condition=_late_condition(deadline, why) if context.removal_time >= deadline else None,
     )
 

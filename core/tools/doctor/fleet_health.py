@@ -67,10 +67,13 @@ def problems(
 
 
 def _results_on(topic: _Topic, remarks: list[MachineMessage]) -> Iterator[CheckResult]:
+    """Yield the check results for one problem. `remarks` has the message of each machine that has it."""
     about = topic.reason_or_field
-    summarise = statements if topic.remedy else findings_of
+    is_about_spec_field = bool(topic.remedy)
+    # Both group similar messages. `findings_of` also limits the number of groups, and needs a reason.
+    summarise = statements if is_about_spec_field else findings_of
     for statement in summarise(remarks, about):
-        # The message of a hold adds only the command for one machine.
+        # Quote no example for a hold: it would add only the command that releases that one machine.
         message = sentence(statement, example=about != HELD)
         fix = topic.remedy or _remedy_with_command(about, statement)
         yield CheckResult(topic.level, _SUBJECTS.get(about, about), message, fix, statement.machines)
@@ -101,9 +104,8 @@ def awaiting_release(machine: MachineView) -> ReclaimedMachine | None:
 def _troubles(fleet_machine: Machine, providers: Providers, now: datetime) -> Iterator[MachineTrouble]:
     """Yield what needs a person in a machine's status, and what an outdated status does not show yet.
 
-    The latter are an unhandled change, an overdue return of the host, and a pause. After an unhandled edit of
-    the spec, the stored troubles are left out, except a host that is lent too long. So is a hold that ends by
-    itself.
+    A status may not show an unhandled change, an overdue return of the host, or a pause. A hold that ends by
+    itself needs no person, and is left out.
     """
     machine = fleet_machine.view
     # Two conditions may have the same reason. The first one is the cause.
@@ -114,7 +116,8 @@ def _troubles(fleet_machine: Machine, providers: Providers, now: datetime) -> It
     context = _reconcile_context(fleet_machine, providers, now)
     change = _unhandled_change(context)
     if machine.status.observed_generation != machine.metadata.generation:
-        # The edit may have corrected anything else.
+        # The spec was edited after status was written. The edit may have corrected each stored trouble,
+        # except that the host is lent too long.
         yield from (each for each in troubles if each.reason == reasons.LENT_TOO_LONG)
         message = "the controller has not handled the latest spec"
         if change:
@@ -172,10 +175,10 @@ def _unhandled_change(context: ReconcileContext) -> str:
         return f"the owner's request has ended at {format_instant(kept_until)}"
     scheduled = condition(context.status.conditions, reasons.SCHEDULED)
     was_wanted = is_lent(context.status) if scheduled is None else scheduled.status == "True"
-    # Without any answer, it depends on the Machine.
+    # If the provider has never answered, the target depends on the CAPI Machine, which is not read here.
     if target.up is was_wanted or target.decider is Decider.NEVER_RESOLVED:
         return ""
-    # A large fleet needs minutes for a new answer.
+    # In a large fleet, the controller needs minutes to apply a provider's new answer to all machines.
     if (
         target.decider is Decider.PROVIDER
         and answered_at is not None
@@ -186,10 +189,14 @@ def _unhandled_change(context: ReconcileContext) -> str:
 
 
 def _remedy_with_command(reason: str, statement: Statement) -> str:
-    """Return the remedy for a reason, with a command that shows the details of the affected machines."""
+    """Return the remedy for a reason, with a command that shows the details of the affected machines.
+
+    That command is left out if the conditions have no details, and for several machines with a hold.
+    """
     machines = statement.machines
     fix = for_each(machines, release_command) if reason == HELD else reasons.row_of(reason).remedy
-    if reason in _SUBJECTS or (reason == HELD and len(machines) > 1):
+    conditions_lack_details = reason in _SUBJECTS
+    if conditions_lack_details or (reason == HELD and len(machines) > 1):
         return fix
     whose = "its" if len(machines) == 1 else "their"
     where = f"see {whose} conditions and Events" if statement.is_quote else "for the message of each machine"

@@ -202,13 +202,14 @@ def _sheet_row(record: _Record, indexes: Mapping[str, int], width: int) -> Sheet
 def _column_indexes(header: Sequence[str], sources: Mapping[str, str]) -> dict[str, int]:
     """Return the index of each column by its name.
 
-    A column whose name another one has taken is called like `owner (column 4)`. `sources` has the heading
-    under which each known column was found, such as `hostname` for `name`.
+    `sources` has the heading under which each known column was found, such as `hostname` for `name`. A column
+    without a heading gets a name like `column_4`. If two columns have the same name, the one that loses it
+    gets a name like `owner (column 4)`.
     """
     indexes = {name or f"column_{index + 1}": index for index, name in enumerate(header)}
     indexes |= {column: header.index(heading) for column, heading in sources.items()}
-    taken = set(indexes.values())
-    return indexes | {f"{name} (column {at + 1})": at for at, name in enumerate(header) if at not in taken}
+    named = set(indexes.values())
+    return indexes | {f"{name} (column {at + 1})": at for at, name in enumerate(header) if at not in named}
 
 
 def _is_comment(cell: str) -> bool:
@@ -240,6 +241,7 @@ def _stray_quote_error(
     `is_no_host` says that the record is the header or a comment; its first line then counts as a row.
     """
     if record.later_lines:
+        # A ditto mark is a quote that is alone in its cell, for "the same as above".
         is_ditto = re.search(f'(^|[{delimiter}]) *" *([{delimiter}]|$)', record.texts[0]) is not None
         is_row = [is_host(text.split(delimiter), is_ditto=is_ditto) for text in record.texts]
         if is_no_host:
@@ -249,6 +251,7 @@ def _stray_quote_error(
                 f"a quote makes one cell of the rows up to line {record.later_lines[-1]}; "
                 "remove the quotes, or the line breaks in that cell"
             )
+    # Two ditto marks in one row, as in `a,",",b`, leave a cell that begins and ends with the delimiter.
     if len(record.cells) < width and any(cell[:1] == cell[-1:] == delimiter for cell in record.cells):
         return "two quotes make one cell of several; remove the quotes"
     return ""
@@ -270,8 +273,11 @@ def _row_test(indexes: Mapping[str, int], width: int, kind: SheetKind) -> _RowTe
             host = COLUMNS["address"].read(cells[indexes["address"]].strip(' "\n'))
         except (IndexError, ValueError):
             return False
-        # `excel` and `node.js` count only after a quote without text.
-        return host.count(".") > 1 or ":" in host or (is_ditto and ("." in host or len(cells) >= width))
+        if host.count(".") > 1 or ":" in host:
+            return True
+        # Words such as `excel` or `node.js` are valid host names, but may be the text of a real cell with
+        # several lines. So they count only after a lone quote.
+        return is_ditto and ("." in host or len(cells) >= width)
 
     def has_name(cells: Sequence[str], *, is_ditto: bool) -> bool:
         """Whether a line has a Node's name in the name column, and so looks like a host's row.
@@ -293,11 +299,14 @@ def _is_header(
 ) -> bool:
     """Whether a row, whose normalised cells are `headings`, is a header and not a host.
 
-    `mapped` has the headings that the user chose. One cell such as `Node` in another column is only a value.
+    `first_header` is the sheet's own header, and `indexes` has the index of each of its columns. `mapped` has
+    the headings that the user chose.
     """
     if _missing_columns(headings, mapped, kind):
         return False
     known_indexes = {headings.index(heading) for heading in _source_headings(headings, mapped, kind).values()}
+    # A host's row may have one value that looks like a heading, such as `Node`. So a header needs more:
+    # two known headings, or a known heading in the column of the name, or two headings of the first header.
     return (
         len(known_indexes) > 1
         or indexes["name"] in known_indexes
@@ -348,7 +357,7 @@ def _find_header(lines: list[str], file: str, mapped: Mapping[str, str], kind: S
     for number in range(len(top)):
         headers = []
         for delimiter in _DELIMITERS:
-            # A title may have a quote that is not closed.
+            # Skip a line that is not valid CSV: a title above the header may have a quote that is not closed.
             with contextlib.suppress(BadSheet):
                 record = next(_records(top, number, delimiter, file), _Record(0, (), ()))
                 if missing := _missing_columns(_headings(record), mapped, kind):
@@ -356,9 +365,11 @@ def _find_header(lines: list[str], file: str, mapped: Mapping[str, str], kind: S
                 else:
                     headers.append((record, delimiter))
         if headers:
-            # `Name, first;Node;Room` has a heading for a name also between commas.
+            # Several delimiters may fit: `Name, first;Node;Room` has the heading `Name` if split at commas.
+            # Take the delimiter that gives the most cells.
             record, delimiter = max(headers, key=lambda it: len(it[0].cells))
             return record.line - 1, delimiter
+    # The closest line lacks the fewest columns and, among those, has the most cells.
     missing, cells = min(
         candidates, key=lambda one: (len(one[0]), -len(one[1])), default=([*kind.required], [])
     )
@@ -382,6 +393,7 @@ def _records(lines: list[str], skipped: int, delimiter: str, file: str) -> Itera
 
     Raise BadSheet if the CSV is malformed, as with a quote that is not closed.
     """
+    # A strict reader refuses spaces between a closing quote and the end of its cell, so remove them.
     padding = re.compile(f'" ++(?=[{delimiter}]|$)')
     unpadded = (padding.sub('"', text) for text in lines[skipped:])
     # Without `strict`, a quote that is not closed would swallow all later rows.

@@ -71,7 +71,10 @@ def update(
 
 
 def _as_printed(bodies: Sequence[Manifest], namespace: str | None) -> Sequence[Manifest]:
-    """Remove the default namespace again from manifests that named no `namespace`."""
+    """Return the manifests as `init` prints them: without `metadata.namespace` if `namespace` is None.
+
+    `update` fills in the default namespace only to compare the manifests with the cluster's objects.
+    """
     if namespace:
         return bodies
     return [without(body, "metadata", "namespace") for body in bodies]
@@ -140,8 +143,8 @@ def _schedule_change_warnings(printed: Mapping[Key, Manifest], machines: Sequenc
             manifest for manifest in followers if (kind, name) not in references_of(printed[key_of(manifest)])
         ]:
             text = f"{_names_by_kind(moved)} would no longer follow {kind} {name}"
-            has_name = printed[key_of(moved[0])]["spec"]["schedule"]["name"] == name
-            yield text if has_name else f"{text}; to keep it, add --schedule {name}"
+            only_kind_changes = printed[key_of(moved[0])]["spec"]["schedule"]["name"] == name
+            yield text if only_kind_changes else f"{text}; to keep it, add --schedule {name}"
 
 
 def _names_by_kind(objects: Sequence[Manifest]) -> str:

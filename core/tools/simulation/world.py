@@ -142,10 +142,11 @@ class World:
             if event.at != self.now:
                 continue
             if event.verb is Verb.ANSWER:
-                # As for a schedule, the answer at the start has been the same for long.
+                # Like a computed answer, a scripted answer at the start has to count as long-standing.
                 change_provider(self.providers[event.target], event)
             elif event.verb is Verb.PRESENT and event.machine:
-                # Otherwise the machine would begin lent, and be reclaimed at once.
+                # If the owner arrived only after the first reconcile, the machine would begin lent, and be
+                # reclaimed at once.
                 change_machine(self.places[event.machine].fake, event)
                 self._share_node(self.places[event.machine])
 
@@ -156,8 +157,9 @@ class World:
     def _end_instant(self) -> None:
         """Offer checkpoints before the clock advances, by calling `on_settled` for the reconciled machines.
 
-        Only a machine that still awaits an event of the script needs one. It must have no pending event of
-        Cluster API, because a checkpoint does not store the queue.
+        A checkpoint is a machine's saved state, from which a later run resumes. Only a machine that still
+        awaits an event of the script needs one. A machine with a pending event of Cluster API gets none,
+        because a checkpoint does not store the queue.
         """
         for key, place in self._reconciled.items():
             if self._script_events_left[key] and not place.pending_capi_events:
@@ -193,8 +195,8 @@ class World:
         ):
             return False
         answered_since = self.providers.since(place.provider, self.now)
-        # A plain Node needs no time for a join.
-        return answered_since is None or answered_since <= cutoff or bool(place.same_node)
+        is_plain_node = bool(place.same_node)  # which needs no time for a join
+        return answered_since is None or answered_since <= cutoff or is_plain_node
 
     def provider_seen_by(self, place_key: str) -> Known[ProviderView]:
         """Return what the provider of a machine publishes now."""
@@ -259,7 +261,8 @@ class World:
         else:
             place = self.places[event.machine]
             touched = [place.key]
-            place.ignored.append(change_machine(place.fake, event))
+            why_ignored = change_machine(place.fake, event)  # empty if the event had an effect
+            place.ignored.append(why_ignored)
             self._share_node(place)
             self._reindex(place)
             self._follow_edited_schedule(place)

@@ -60,6 +60,7 @@ def scenarios(old: Fleet, new: Fleet) -> Iterator[Scenario]:
     if not bits:
         return
     bit_count = min(max(bits.values()) + 1, MOST_COMBINED)
+    # Each unknown answer reads its value from its bit of `combination`. Bits beyond the limit wrap around.
     for combination in reversed(range(2**bit_count)):
         answers = {unknown: bool((combination >> (bit % MOST_COMBINED)) & 1) for unknown, bit in bits.items()}
         before = {unknown.key: active for unknown, active in answers.items() if not unknown.edited}
@@ -119,11 +120,12 @@ def _uncomputed_providers(root: ProviderKey, providers: Providers) -> Iterator[P
     while pending:
         key = pending.pop()
         if key not in providers:
-            # Manifests often lack the object of a third party.
+            # Manifests often lack the object of a third party, so its answer is unknown. A missing provider
+            # of our own kinds simply gives no answer.
             kind, _, _ = key
             if kind not in BY_KIND:
                 yield key
-        elif providers[key].logic is None:
+        elif providers[key].logic is None:  # such as a query, or a third party's kind
             yield key
         else:
             members = set(providers[key].member_keys) - seen

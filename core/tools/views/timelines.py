@@ -104,9 +104,11 @@ def _timeline_groups(run: Run, reported_causes: Mapping[str, Hashable] | None) -
     reclaims_by_machine = grouped(applied_reclaims, lambda event: event.machine)
     for stories in run.groups:
         changes = stories[0].changes
+        # The course is the provider and the phase changes. A number stands for it in the keys below.
         course = course_numbers.setdefault(_course_key(stories[0], changes), len(course_numbers))
         compares_host_waits = reported_causes is not None and any(map(_waits_for_host, changes))
-        # A representative has placeholders for all that differs between its machines.
+        # The representative is the one machine that was simulated for these stories. Its causes have
+        # placeholders for all that differs between their machines, so they can be compared across groups.
         simulated_causes = tuple(map(_cause_text, stories[0].representative.changes))
         stories_by_key: dict[Hashable, list[MachineStory]] = {}
         for story in stories:
@@ -153,8 +155,9 @@ def main_zone(groups: Iterable[Timeline]) -> str:
 def _course_key(story: MachineStory, changes: Sequence[Change]) -> Hashable:
     """Return a key that is equal for machines with the same provider and the same phase changes."""
     steps = tuple((each.at, each.after, each.decided_by) for each in changes)
-    why = tuple(each.reason for each in changes if each.after in _OWN_CAUSE)
-    return story.namespace, story.provider, story.moves, steps, why
+    # In these phases, machines of one schedule may differ in their reasons.
+    own_reasons = tuple(each.reason for each in changes if each.after in _OWN_CAUSE)
+    return story.namespace, story.provider, story.moves, steps, own_reasons
 
 
 def _cause_text(change: Change) -> str:
@@ -178,7 +181,7 @@ def _activity_spans(story: MachineStory, of_group: Sequence[_Causes]) -> Iterato
     for index, (change, end) in enumerate(zip(changes, ends, strict=False)):
         if change.after is not None and end > change.at:
             activity = activity_of(change.after.value, change.decided_by)
-            # The message of a wanted machine only names its Node.
+            # Show no cause for a usual join: its message only names the Node.
             is_usual_join = activity in WANTED and not _waits_for_host(change)
             cause = "" if is_usual_join else short_cause(change, _provider_label_at(story, change.at))
             if cause and any(causes[index] != _cause_text(change) for causes in of_group):

@@ -88,7 +88,7 @@ async def _try(client: Operations, namespace: str, create: Create) -> DryRunErro
             resource = await resource_for(client, create)
             await client.create(resource, namespace, create.manifest, strict=create.strict, dry_run=True)
     except AlreadyExists:
-        pass  # the server checks the name last
+        pass  # the server checks the name last, so the object has passed all other checks
     except (Invalid, Forbidden, KindNotServed, StepFailed) as error:
         return DryRunError(create=create, message=str(error))
     except (ApiError, TimeoutError) as error:
@@ -119,8 +119,9 @@ class LaterDryRuns:
         Half of the workers are spares, which serve other namespaces while all regular ones are busy.
         """
         async with asyncio.TaskGroup() as group:
-            for min_busy_workers in (0, _WORKERS) * _WORKERS:
-                group.create_task(self._work(check, min_busy_workers))
+            for _ in range(_WORKERS):
+                group.create_task(self._work(check, min_busy_workers=0))
+                group.create_task(self._work(check, min_busy_workers=_WORKERS))  # a spare
 
     async def _work(self, check: Callable[[str], Awaitable[None]], min_busy_workers: int) -> None:
         """Run one worker: take machine keys from the queue, and make the dry run of each with `check`.

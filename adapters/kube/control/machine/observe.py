@@ -55,9 +55,9 @@ class CacheObserver:
         way = way_of(machine)
         if isinstance(child := self.children.get(key), Child):
             capi = value_of(self._cached(streams.CAPI_MACHINES, meta.namespace, meta.name))
-            own, last = _nodes(machine, capi, _readable(child), memory)
+            present_node, last_node = _nodes(machine, capi, _readable(child), memory)
             wanted: list[WatchSpec[Any]] = []
-            node = value_of(own) or value_of(last)
+            node = value_of(present_node) or value_of(last_node)
             if (pods := _pods_stream(machine, node, memory)) is not None:
                 wanted.append(pods)
             if needs_agent_config(machine, way.recorded_node(machine, child)):
@@ -149,11 +149,11 @@ class CacheObserver:
         without our label count too, because the host may be in use outside 5-Spot.
         """
         labelled = streams.dependent_stream(machine, Role.INFRASTRUCTURE)
-        plain = streams.plain_stream(machine)
-        if labelled is None or plain is None:
+        unlabelled = streams.plain_stream(machine)
+        if labelled is None or unlabelled is None:
             return Absent()
         found: list[Known[DependentView]] = []
-        for cache in map(self._reflector, (labelled, plain)):
+        for cache in map(self._reflector, (labelled, unlabelled)):
             if isinstance(cache, Unknown):
                 return cache
             for host in {machine.host, ours.host if ours is not None else ""}:
@@ -235,9 +235,9 @@ def _pods_stream(
 ) -> WatchSpec[Known[PodView]] | None:
     """Return the watch for the pods of the machine's Node; None while no decision needs them.
 
-    A closed Node gets a watch that is not urgent. A reclaim gets a `brief` one, which lists from the server's
-    cache and starts to watch later, because the Node may be gone in a moment. That ends when 5-Spot begins to
-    delete the pods itself (`memory.stops_work`).
+    A closed Node gets a watch that is not urgent. During a reclaim, the Node may be gone in a moment. So its
+    watch is `brief`: it lists from the server's cache, and starts to watch only later. A normal watch
+    replaces the brief one once the controller deletes the pods apart from the removal (`memory.stops_work`).
     """
     way = way_of(machine)
     if node is None or not (memory.stops_work or way.needs_pods(machine, node)):

@@ -68,8 +68,9 @@ def _await_cluster_api(context: CapiContext, shutdown: Shutdown, capi: CapiMachi
         return attrs.evolve(
             plan, groups=groups_of(skip_drain, _delete_remaining_pods(context, shutdown), *plan.groups)
         )
-    wake = later(deadline, context.obs.clock_set_by)
-    return attrs.evolve(plan, wakes=(*plan.wakes, wake)) if skip_drain else plan
+    deadline_by_wall_clock = later(deadline, context.obs.clock_set_by)
+    lacks_our_annotations = skip_drain is not None
+    return attrs.evolve(plan, wakes=(*plan.wakes, deadline_by_wall_clock)) if lacks_our_annotations else plan
 
 
 def _delete_remaining_pods(context: CapiContext, shutdown: Shutdown) -> Group | None:
@@ -89,7 +90,10 @@ def _delete_remaining_pods(context: CapiContext, shutdown: Shutdown) -> Group | 
 def _delete_if_cluster_is_gone(
     context: CapiContext, shutdown: Shutdown, capi: CapiMachineView
 ) -> Plan | None:
-    """Delete the Machine without a drain if its Cluster is deleted or being deleted."""
+    """Delete the Machine without a drain if its Cluster is deleted or being deleted; else return None.
+
+    If only the cache lacks the Cluster, request a live read first.
+    """
     is_absent = isinstance(context.obs.cluster, Absent)
     if is_absent and not gone(context.obs.cluster):
         return read_live_first(Part.CLUSTER)
@@ -107,8 +111,10 @@ def _delete_if_node_is_gone(context: CapiContext, shutdown: Shutdown, capi: Capi
     """
     if gone(context.node):
         return delete_machine(context, shutdown, capi, messages.NO_NODE_TO_DRAIN, reasons.GRACE_PERIOD_ACTIVE)
-    # If only Cluster API has found a Node, we read another cluster, or our cache is incomplete.
-    return read_live_first(Part.NODE) if isinstance(context.node, Absent) and not capi.node_name else None
+    if capi.node_name:
+        # Cluster API has found a Node. If our cache lacks it, the cache is incomplete or of another cluster.
+        return None
+    return read_live_first(Part.NODE) if isinstance(context.node, Absent) else None
 
 
 def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan | None:
@@ -130,8 +136,10 @@ def _drain(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> P
         why = drain_timed_out(step.left)
         pods = best_effort(*timeout_deletions(step.drain, node))
         return delete_machine(context, step.shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT, pods)
-    # Without pods, the deletion follows soon and sets all annotations together.
-    return evict(context, step, node, annotate(capi, SKIP_REMEDIATION) if step.drain.remaining else None)
+    # Keep a MachineHealthCheck from remediating the Machine during the drain. If no pods remain, save that
+    # write: `delete_machine` follows soon, and sets this annotation together with the others.
+    skip_remediation = annotate(capi, SKIP_REMEDIATION) if step.drain.remaining else None
+    return evict(context, step, node, skip_remediation)
 
 
 def _wait_for_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineView) -> Plan:
@@ -155,6 +163,7 @@ def _wait_for_node(context: CapiContext, shutdown: Shutdown, capi: CapiMachineVi
         return delete_machine(context, shutdown, capi, why, reasons.NODE_DRAIN_TIMED_OUT)
     text = messages.waiting_to_drain(why)
     remedy = HELD_AFTER_TIMEOUT if is_past_deadline else ""
+    # This plan does not cordon the Node, so it has to remove the labels that promise pods more hours.
     hours_withdrawal = (
         best_effort(*withdraw_hours(value_of(context.node))) if isinstance(unread, Unknown) else None
     )

@@ -75,7 +75,7 @@ class Settlement:
 
     @property
     def pending(self) -> bool:
-        """Whether an orphaned Node still exists."""
+        """Whether an orphaned Node still has to be removed. Only then is `message` set."""
         return bool(self.message)
 
     @property
@@ -87,8 +87,9 @@ class Settlement:
 def settle(context: CapiContext) -> Settlement:
     """Look for an orphaned Node of this machine, and return the next step of its removal.
 
-    Without a Machine, `status.nodeRef` records that such a Node came back, and was cordoned and reported. If
-    our mark is gone from it afterwards, a user has taken the Node over.
+    The result also has the new `status.lastNode` and `status.nodeRef`. While no Machine exists, `nodeRef`
+    names an orphaned Node that the controller has cordoned and reported. If that Node loses our annotation
+    `cordoned-by` afterwards, a user has taken it over.
     """
     node = value_of(context.obs.last_node)
     last = context.status.last_node
@@ -115,7 +116,7 @@ def settle(context: CapiContext) -> Settlement:
     if not is_orphaned:
         return Settlement(last_node=last, doubt=_unproven_node_message(context, last, node))
     if not context.obs.last_node_confirmed:
-        # Caches lag: a user may have just created its Machine, or the Node may be gone.
+        # Caches lag: a user may have just created a Machine for this Node, or the Node may be gone.
         return Settlement(
             last_node=context.status.last_node,
             node_ref=_recorded_orphan(context),
@@ -127,7 +128,7 @@ def settle(context: CapiContext) -> Settlement:
 def _recorded_orphan(context: CapiContext) -> NodeReference | None:
     """Return `status.nodeRef` if it records a Node that came back without a Machine; else None.
 
-    Until a removal ends, nodeRef is the Machine's own Node.
+    While the host is lent or being removed, `nodeRef` names the Machine's own Node instead.
     """
     status = context.status
     return status.node_ref if not is_lent(status) and status.shutdown is None else None
@@ -161,9 +162,11 @@ def _next_step(context: CapiContext, last: LastNode, node: NodeView) -> Settleme
     if context.paused_by is not None:
         text = messages.orphaned_node_paused(node.name, context.paused_by)
         return Settlement(last_node=last, node_ref=_recorded_orphan(context), message=text)
-    # A Node stays Ready for 50 seconds after its kubelet has stopped, and a finalizer may keep it as long.
+    is_same_node_as_last = node.uid == last.uid
+    # Ready does not prove that a drain is needed: a Node stays Ready for 50 seconds after its kubelet has
+    # stopped, and a finalizer may keep a deleted Node for that long.
     needs_no_drain = node.unschedulable and (node.deleting or has_timed_out(context, context.status.shutdown))
-    if node.uid == last.uid and (not node.ready or needs_no_drain):
+    if is_same_node_as_last and (not node.ready or needs_no_drain):
         return Settlement(
             last_node=last,
             groups=(best_effort(DeleteNode(node=node.name, uid=node.uid)),),
@@ -203,6 +206,7 @@ def _drain_deadline(context: CapiContext) -> datetime | None:
     stored = condition(context.status.conditions, reasons.NODE_REMOVED)
     if intent.on_drain_timeout is DrainTimeout.HOLD:
         return None
+    # The condition NodeRemoved became Unknown when the drain began.
     began_at = stored.last_transition_time if stored is not None and stored.status == "Unknown" else None
     return drain_deadline(intent, began_at, context.now)
 
@@ -222,8 +226,9 @@ def _drain(context: CapiContext, step: Settlement, node: NodeView, deadline: dat
     awaited_pods = list(drain.remaining)
     if owner_is_waiting:
         awaited_pods += [pod for pod in pods if has_to_go(pod) and not pod.deleting]
-    always_returning = {entry.owner for entry in context.obs.returning if entry.times >= NEVER_GONE}
-    if any(controller_of(pod) not in always_returning for pod in awaited_pods):
+    # Do not wait for pods whose controller always replaces them on this Node: the drain would never end.
+    replacing_controllers = {entry.owner for entry in context.obs.returning if entry.times >= NEVER_GONE}
+    if any(controller_of(pod) not in replacing_controllers for pod in awaited_pods):
         actions = pod_deletions(context, node) if owner_is_waiting else evictions(context, drain, node)
         return attrs.evolve(step, groups=groups_of(best_effort(*actions)))
     return _delete_after_unmounts(context, step, node, attrs.evolve(drain, remaining=()), deadline)
@@ -232,12 +237,14 @@ def _drain(context: CapiContext, step: Settlement, node: NodeView, deadline: dat
 def _delete_after_unmounts(
     context: CapiContext, step: Settlement, node: NodeView, drain: Drain, deadline: datetime | None
 ) -> Settlement:
-    """Extend `step` by the deletion of the remaining pods and, once its volumes are detached, of the Node.
+    """Extend `step`: delete the remaining pods, and delete the Node once its volumes are detached.
 
-    Without its Node, the kubelet could not report its unmounts.
+    The Node has to stay until then, because the kubelet reports its unmounts on the Node. That wait ends
+    `policy.unmount_wait` after the drain's `deadline`.
     """
     left = with_volumes(context, drain, node)
     if left is None:
+        # The volumes have not been read yet.
         return attrs.evolve(step, parts_to_read=(Part.VOLUMES,))
     if left.volumes and (deadline is None or context.now < later(deadline, context.policy.unmount_wait)):
         return attrs.evolve(
