@@ -246,6 +246,7 @@ def echo_notes(outcomes: Outcomes) -> None:
     """Print on standard error the outages of the cluster, and each machine's warning and note."""
     warn_of_outages(outcomes.outages)
     results = outcomes.results
+    # Wrap each text as a result, so that it is printed as a sentence. Any state but "failed" would do.
     notes = [MachineResult(one.machine, "unchanged", one.note) for one in results if one.note]
     warnings = [MachineResult(one.machine, "unchanged", one.warning) for one in results if one.warning]
     note_lines = (f"Note: {line}" for line in _lines_for(sys.stderr, notes))

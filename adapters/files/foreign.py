@@ -31,7 +31,9 @@ def names_our_kind(text: str, *, chart: bool = False) -> bool:
 def is_meant_as_ours(value: Any) -> bool:
     """Return whether a parsed document is an object of 5-Spot, or an attempt at one.
 
-    A chart's values, a JSON patch and a tool's settings name our kinds only further down.
+    In general, only the top-level `kind` and `apiVersion` count, because a chart's values, a JSON patch and
+    a tool's settings may name our kinds in nested fields. The whole text counts if the document is no
+    mapping, or has `metadata` or `spec` without being a complete object. A list counts by its items.
     """
     if isinstance(value, list):
         return any(is_meant_as_ours(item) for item in value if isinstance(item, dict) and "metadata" in item)

@@ -89,5 +89,5 @@ def _is_local_address(address: _Address) -> bool:
         or address.is_link_local
         or address.is_unspecified
         or address in _METADATA
-        or address in _TRANSLATED
+        or address in _TRANSLATED  # NAT64 with an IPv4 address at an unknown position, so it may be local
     )

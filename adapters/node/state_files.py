@@ -29,9 +29,9 @@ class DamageLog:
     _reported: dict[Path, object] = attrs.field(factory=dict)
 
     def report(self, path: Path, why: str, loss: str) -> None:
-        """Log a damaged file. `loss` is the consequence for the user."""
+        """Log a damaged file, once until the file changes. `loss` is the consequence for the user."""
         stamp = file_stamp(path)
-        if self._reported.get(path, ()) != stamp:
+        if path not in self._reported or self._reported[path] != stamp:
             self._reported[path] = stamp
             self.write(f"{path} is damaged: {why}; {loss}")
 

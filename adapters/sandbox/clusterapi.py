@@ -62,7 +62,9 @@ class ClusterApi(Worker):
         self._hosts = hosts
         self._provision = provision
         self._remove = remove
+        # When a host has started or stopped, by the Machine's uid and by whether the Machine is deleted.
         self._deadlines: dict[tuple[str, bool], float] = {}
+        # For each Machine name, the namespace that has used it first.
         self._first_namespace: dict[str, str] = {}
 
     async def reconcile(self, resource: Resource, body: Object) -> None:
@@ -118,7 +120,7 @@ class ClusterApi(Worker):
                 "finalizers": [FINALIZER],
             }
             await self._gateway.merge_patch(resource, namespace, dependent, {"metadata": patch})
-        # Last: a Machine with the finalizer owns its dependents.
+        # Add the Machine's finalizer last, because `reconcile` takes it as proof of a complete adoption.
         finalizers = {"metadata": {"finalizers": [*meta.get("finalizers", []), FINALIZER]}}
         await self._gateway.merge_patch(MACHINES, namespace, name, finalizers)
 

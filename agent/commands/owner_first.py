@@ -114,6 +114,7 @@ def command(
 def _wait_for_stop_signal(seconds: float) -> bool:
     """Return whether a signal to stop arrives within this time."""
     received = signal.sigtimedwait(_STOP, max(seconds, 0))
+    # If the process was stopped and continued after the timeout, CPython returns an undefined siginfo.
     return received is not None and received.si_signo in _STOP
 
 
@@ -125,14 +126,14 @@ def _apply_memory_limits(limits: MemoryLimits, telemetry: Telemetry) -> None:
         telemetry.log("info", f"memory: {limits.words or 'enough for the pods'}")
 
 
-def _apply_part(part: str, hold: Callable[[], Values], telemetry: Telemetry) -> bool:
+def _apply_part(part: str, enforce: Callable[[], Values], telemetry: Telemetry) -> bool:
     """Apply one part of `ownerFirst` (memory, weights or sysctls), and return whether that has worked.
 
     `enforce` writes the settings, and returns those that it has changed. They are logged. A FivespotError is
     logged once and not raised, so that the other parts go on.
     """
     try:
-        _log_changes(hold(), telemetry)
+        _log_changes(enforce(), telemetry)
     except FivespotError as error:
         telemetry.problem(part, str(error))
         return False

@@ -110,7 +110,7 @@ def command(
         echo_json(as_json(explained) | {"warnings": warnings} | window)
     else:
         timezone = display_tz or explained.timezone
-        # A script gets the released lines, unless the window was lost.
+        # Scripts may parse the lines of earlier releases, so a pipe gets this line only for a lost window.
         shows_window = sys.stdout.isatty() or lost_in_a_row(history) > 0
         last_window = last_window_line(history, timezone) if shows_window else ""
         lines = list(as_lines(explained, timezone, warnings, last_window))
@@ -120,7 +120,10 @@ def command(
 
 
 def _warnings_of_files(machine: Machine) -> list[str]:
-    """Return only a pause: in files, a missing or old status says nothing about the controller."""
+    """Return the warnings for a machine that was read from files. The only one is that it is paused.
+
+    There is no warning of an outage: in files, a missing or old status says nothing about the controller.
+    """
     if machine.paused_by:
         return [f"paused by {machine.paused_by}, so it neither joins nor leaves"]
     return []

@@ -190,7 +190,9 @@ async def replace_override(
     dry_run: bool = False,
     many: bool = False,
 ) -> MachineResult:
-    """Replace the override of a machine, even one that the first release made. None removes the override.
+    """Replace the override of a machine. None removes the override.
+
+    The first release of 5-Spot overrode a machine by pointing it at extra schedules. This is undone, too.
 
     `many` means that the command changes several machines. The machine then keeps an `off` that lasts
     longer than the new `off`. `stored` is the machine's object as the API server returned it; its

@@ -82,8 +82,9 @@ def phase_of(goal: Goal, state: Existence | None, stored: str | None) -> str | N
 def may_follow(before: Phase | None, after: Phase) -> bool:
     """Whether one phase may follow another.
 
-    Goal and state can both change between two reconciles. Only a reclaim cannot end without its hold.
+    Almost every change is allowed, because goal and state can both change between two reconciles. The
+    exception: a reclaim (EmergencyRemove) ends in a hold, so Pending, Active and Inactive cannot follow it.
 
-    The simulation checks each change of phase with this.
+    The simulation checks each change of phase with this function.
     """
     return before is not Phase.EMERGENCY_REMOVE or after not in (Phase.PENDING, Phase.ACTIVE, Phase.INACTIVE)

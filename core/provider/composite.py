@@ -87,9 +87,9 @@ class Composite:
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:
         """Return the answer of a CompositeSpotSchedule, combined from the providers that it references.
 
-        It is known as soon as some of these members decide it, even if others are unknown. It includes the
-        predicted next change, and until when an active answer is sure to last. References that form a cycle
-        or are nested too deeply give no answer.
+        These providers are its members. One member may decide the answer, even if others are unknown.
+        The result includes the predicted next change and, if that is another time, until when an active
+        answer is sure to last. References that form a cycle or are nested too deeply give no answer.
         """
         members = inputs.members
         member_answers = [_read_member(reference, members, now) for reference in self.references]
@@ -161,6 +161,7 @@ class Composite:
         if len(unknown) > _MAX_NAMED:
             causes += f"; and {len(unknown) - _MAX_NAMED} more"
         # Each edit makes a member stale for a moment. Write nothing yet if that is the only reason.
+        # `member.stale` is the verdict of a member whose status is about an older spec, else None.
         grace_ends = [stale_until(member.stale or member.verdict, now) for member in unknown]
         running_grace_ends = [end for end in grace_ends if end is not None]
         all_in_grace = len(running_grace_ends) == len(unknown)
@@ -174,7 +175,10 @@ class Composite:
 
 
 def _read_member(reference: ScheduleReference, members: Members, now: datetime) -> _Member:
-    """Read the published answer of a provider that a composite references, and whether it abstains."""
+    """Read the published answer of a provider that a composite references, and whether it abstains.
+
+    If the provider's status is about an older spec, the result's `stale` is a verdict that says since when.
+    """
     provider = members.seen(reference)
     verdict = verdict_of(provider, reference)
     view = value_of(provider)
@@ -198,7 +202,8 @@ def _read_member(reference: ScheduleReference, members: Members, now: datetime) 
 def _unknown_if_overdue(verdict: Verdict, reference: ScheduleReference, now: datetime) -> Verdict:
     """Return the verdict, or an unknown one if the provider has not yet published a transition that is due.
 
-    For the kinds of third parties, whose announcement may be an estimate, that lasts only for `STALE_GRACE`.
+    A third party's provider may only estimate its transitions, so its verdict counts again after
+    `STALE_GRACE`. The verdict of one of our own kinds (`is_punctual`) stays unknown until it publishes.
     """
     due_at = verdict.next_transition
     if due_at is None or now < due_at:
@@ -207,7 +212,8 @@ def _unknown_if_overdue(verdict: Verdict, reference: ScheduleReference, now: dat
         # When one member closes as another opens, the composite would flip until both have published.
         text = f"{reference.label} is about to publish its transition of {format_instant(due_at)}"
     elif is_punctual(reference):
-        # Else the composite would repeat this answer without its end, and no machine would see it overdue.
+        # If the old answer counted, the composite would publish it without the missed transition time.
+        # Then no machine could notice that the answer is overdue.
         text = messages.provider_overdue(verdict.message)
     else:
         return verdict

@@ -24,7 +24,7 @@ class Manual(StandaloneLogic):
     then: bool | None
 
     def answer(self, now: datetime, inputs: Inputs) -> LogicAnswer:  # noqa: ARG002 - it needs none
-        """Return the answer that the person has set, or after `until` that of `then`."""
+        """Return `spec.active` before `spec.until`, and afterwards `spec.then`, which may be to abstain."""
         if self.until is None or now < self.until:
             return self._answer_until(self.until, active=self.active, changes=self.active is not self.then)
         if self.then is None:
@@ -45,15 +45,18 @@ class Manual(StandaloneLogic):
         return prediction
 
     def _answer_until(self, until: datetime | None, *, active: bool, changes: bool) -> LogicAnswer:
-        """Return the answer `active`, valid up to `until`. `changes` says whether the answer differs then."""
+        """Return the answer `active`, valid up to `until`; for ever if `until` is None.
+
+        `changes` says whether another answer follows at `until`. Abstaining counts as another answer.
+        """
+        has_end = changes and until is not None
         word = "active" if active else "inactive"
         return LogicAnswer(
             active=active,
             reason=reasons.SWITCHED_ON if active else reasons.SWITCHED_OFF,
             message=f"{word} until {format_instant(until)}" if until else f"{word} until the spec is changed",
-            # Abstaining counts as a change too: the answer is different from then on.
-            next_transition=until if changes else None,
-            lasts_until=None if changes and until else NO_END,
+            next_transition=until if has_end else None,
+            lasts_until=None if has_end else NO_END,  # None means: until `next_transition`
             wake_at=until,
         )
 

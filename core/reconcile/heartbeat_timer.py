@@ -58,7 +58,10 @@ class HeartbeatTimer:
         return HeartbeatAge(age=timedelta(seconds=monotonic - self._unread_since), renewed=False)
 
     def _record_heartbeat(self, node: NodeView | None, monotonic: float) -> bool:
-        """Record the Node's heartbeat. Return whether it replaces one that this process has seen."""
+        """Record the Node's heartbeat, and in `_since` when it was first seen. Without a Node, forget it.
+
+        Return whether the heartbeat replaces another value that this process has seen.
+        """
         if node is None:
             self._value = None
             self._since = monotonic
@@ -79,6 +82,7 @@ class HeartbeatTimer:
         """
         setup = tuple(map(node.annotations.get, _SETUP)) if node else ()
         ignored = ignored_triggers(TRIGGERS, node) if node else ()
+        # `_first_at` and `_since` are when the first and the latest of these heartbeats arrived.
         if setup != self._setup:
             self._first_at = None
         elif arrived and (self._first_at is None or ignored != self._ignored):

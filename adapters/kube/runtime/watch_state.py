@@ -111,6 +111,7 @@ class Watching(Generic[V]):
         self._labelled = labelled
         self._index: ReverseIndex[Key, str] = ReverseIndex()
         self._stamps: dict[Key, _Stamp] = {}
+        # Keys whose cached value is our own write, which the watch has not delivered yet.
         self._ahead: set[Key] = set()
         # Names of objects that the server has reported as deleted. A lost entry costs a live read.
         self._gone: set[Key] = set()
@@ -130,8 +131,8 @@ class Watching(Generic[V]):
     def listing(self) -> None:
         """Remember our own writes and deletions that the watch has not delivered, before a list is sent.
 
-        A consistent list includes them all. So `listed` lets the list overrule them, even if a restore of
-        etcd has set the versions back.
+        The list is requested after these changes, so it is newer than they are. `listed` therefore trusts
+        the list over them without comparing versions, which a restore of etcd may have set back.
         """
         writes = {key: self._stamps[key] for key in self._ahead}
         self._undelivered_before_list = _Undelivered(
@@ -141,9 +142,9 @@ class Watching(Generic[V]):
     def listed(self, items: Iterable[Object], version: str) -> list[CacheChange[V]]:
         """Replace the cache by the items of a list at `version`, and return the difference.
 
-        Our own writes (`ahead`) and deletions (`buried`) that are newer than the list stay in effect. The
-        list overrules those from before its request, and all of them if versions went back after a restore of
-        etcd. If `items` raises, nothing changes.
+        Our own writes and deletions stay in effect if they are newer than the list. They count as older if
+        they happened before the list was requested, or if versions went back after a restore of etcd.
+        If `items` raises, nothing changes.
         """
         overruled = self._overruled_by_list(version)
         deletions = {
@@ -151,7 +152,7 @@ class Watching(Generic[V]):
             for key, stamp in self._undelivered_deletions.items()
             if overruled.deletions.get(key) != stamp
         }
-        buried = {key: stamp for key, stamp in deletions.items() if older(version, stamp.version)}
+        still_undelivered = {key: stamp for key, stamp in deletions.items() if older(version, stamp.version)}
         objects: dict[Key, V] = {}
         stamps: dict[Key, _Stamp] = {}
         for item in items:
@@ -159,12 +160,13 @@ class Watching(Generic[V]):
             if key is None:
                 continue
             stamp = _with_content_hash(_stamp_of(item), item)
-            if key in deletions and self._is_buried(key, stamp):
-                buried[key] = self._undelivered_deletions[key]
+            if key in deletions and self._is_known_deleted(key, stamp):
+                still_undelivered[key] = self._undelivered_deletions[key]
                 continue
             stamps[key] = stamp
             is_unchanged = key in self.objects and self._stamps[key] == stamp
-            # Nothing of a changed object is used again: a restored server also repeats generations.
+            # `_read` gets None as the previous value, so that it reuses no part of it:
+            # after a restore of etcd, the same generation may have another content.
             objects[key] = self.objects[key] if is_unchanged else self._read(item, None)
         ahead = self._keys_ahead_of_list(version, overruled)
         for key in ahead:
@@ -174,7 +176,7 @@ class Watching(Generic[V]):
         self._reached_version = version
         self.served = True
         self._ahead = ahead
-        self._undelivered_deletions = buried
+        self._undelivered_deletions = still_undelivered
         self._undelivered_before_list = _Undelivered(writes={}, deletions={})
         return self._replace_cache(objects, stamps)
 
@@ -257,7 +259,7 @@ class Watching(Generic[V]):
             older(stamp.version, cached_stamp.version) or _is_same_version(cached_stamp, stamp)
         ):
             return None
-        if self._is_buried(key, stamp):
+        if self._is_known_deleted(key, stamp):
             return None
         # The watch has passed this version and the cache has no such object: it has been deleted since.
         if cached_stamp is None and self._has_reached(stamp.version):
@@ -272,8 +274,8 @@ class Watching(Generic[V]):
     def remove_gone(self, key: Key, uid: str | None) -> CacheChange[V] | None:
         """Remove an object that the server reported gone. Return None if that name and uid are not cached.
 
-        The caller knows this from a 404 or its own deletion, before the watch does. The object is remembered
-        as buried, so that a late watch event cannot bring it back.
+        The caller knows this from a 404 or its own deletion, before the watch does. The deletion is
+        remembered, so that a late watch event cannot bring the object back.
         """
         stamp = self._stamps.get(key)
         if stamp is not None and uid is not None and uid != stamp.uid:
@@ -309,12 +311,12 @@ class Watching(Generic[V]):
     def _apply_added_or_modified(self, key: Key, item: Object) -> CacheChange[V] | None:
         """Apply an ADDED or MODIFIED event, unless it is stale or changes nothing.
 
-        An event is stale if it is about an object known to be deleted (buried), or is older than our own
-        write in the cache (ahead).
+        An event is stale if it is about an object known to be deleted, or is older than our own write in
+        the cache. `_ahead` has the keys of such writes.
         """
         stamp = _stamp_of(item)
         cached_stamp = self._stamps.get(key)
-        if self._is_buried(key, stamp):
+        if self._is_known_deleted(key, stamp):
             return None
         if cached_stamp is not None:
             if key in self._ahead and older(stamp.version, cached_stamp.version):
@@ -328,19 +330,20 @@ class Watching(Generic[V]):
     def _apply_deleted(self, key: Key, item: Object) -> CacheChange[V] | None:
         """Apply a DELETED event, unless it is stale or the object is not cached.
 
-        An event is stale if the object was removed already (buried), or if our own write in the cache is
-        newer (ahead).
+        An event is stale if `remove_gone` has removed the object already, or if our own write in the cache
+        is newer. `_ahead` has the keys of such writes.
         """
         stamp = _stamp_of(item)
         cached_stamp = self._stamps.get(key)
-        if self._is_buried(key, stamp):
+        if self._is_known_deleted(key, stamp):
             if self._undelivered_deletions[key].uid == stamp.uid:
-                del self._undelivered_deletions[key]
+                del self._undelivered_deletions[key]  # the watch has now delivered this deletion
             return None
         if cached_stamp is None or (key in self._ahead and older(stamp.version, cached_stamp.version)):
             return None
-        if not self._labelled or (item.get("metadata") or {}).get("deletionTimestamp"):
-            # The server also reports an object as deleted when it loses the label that the watch selects.
+        # The server also sends DELETED when an object only loses the label that the watch selects.
+        is_surely_deleted = not self._labelled or (item.get("metadata") or {}).get("deletionTimestamp")
+        if is_surely_deleted:
             self._note_gone(key)
         return self._drop(key)
 
@@ -350,13 +353,14 @@ class Watching(Generic[V]):
             self._gone.clear()
         self._gone.add(key)
 
-    def _is_buried(self, key: Key, stamp: _Stamp) -> bool:
-        """Return whether an object is one that was removed as deleted, or an earlier one of that name.
+    def _is_known_deleted(self, key: Key, stamp: _Stamp) -> bool:
+        """Return whether `remove_gone` has removed this object, or a later object of the same name.
 
-        `stamp` has its uid and resourceVersion. A late event or response must not put it back into the cache.
+        `stamp` has the object's uid and resourceVersion. A late event or response must not put such an
+        object back into the cache.
         """
-        buried = self._undelivered_deletions.get(key)
-        return buried is not None and (buried.uid == stamp.uid or older(stamp.version, buried.version))
+        deleted = self._undelivered_deletions.get(key)
+        return deleted is not None and (deleted.uid == stamp.uid or older(stamp.version, deleted.version))
 
     def _put(self, key: Key, stamp: _Stamp, item: Object) -> CacheChange[V]:
         """Store an object in the cache and its index, and return the change.
@@ -415,7 +419,7 @@ def _with_content_hash(stamp: _Stamp, item: Object) -> _Stamp:
     apiVersion and kind, because the items of a list may lack them.
     """
     parts = [value for name, value in item.items() if name not in {"apiVersion", "kind"}]
-    # Format 2 is the last one in which equal values have equal bytes.
+    # Use version 2 of marshal's format: in later versions, equal values may give different bytes.
     return _Stamp(stamp.uid, stamp.version, hash(marshal.dumps(parts, 2)))
 
 

@@ -23,7 +23,10 @@ class DelayLock:
     def __init__(
         self, send: Callable[[Event], object], supplies: Callable[[], Iterable[Mapping[str, str]]]
     ) -> None:
-        """Start without a lock, and without a subscription to logind's signals."""
+        """Start without a lock, and without a subscription to logind's signals.
+
+        `send` gets an event for each signal. `supplies` reads the attributes of the host's power supplies.
+        """
         self._send = send
         self._supplies = supplies
         self._inhibitor: Inhibitor | None = None
@@ -32,7 +35,8 @@ class DelayLock:
     def perform(self, call: SetDelayLock) -> DelayLockAnswered:
         """Take or release logind's lock that delays a suspend and a shutdown, and return the result.
 
-        Subscribe to logind's signals first, so that none is missed.
+        `call.held` says whether the agent should have the lock. Any previous lock is released. Before a new
+        one is taken, subscribe to logind's signals, so that none is missed.
         """
         if self._inhibitor is not None:
             self._inhibitor.close()

@@ -65,7 +65,7 @@ class LockHolder:
         from fivespot.adapters.node import logind, sleep  # noqa: PLC0415 - saves memory
 
         lid = Lid.OPEN
-        # Without logind there is no lock either, and that is reported.
+        # If logind cannot be reached, assume an open lid. Taking the lock fails too, and reports the error.
         with suppress(FivespotError):
             lid = sleep.lid()
         sessions: tuple[Session, ...] = ()

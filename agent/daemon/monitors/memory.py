@@ -43,7 +43,10 @@ class MemoryMonitor:
     def __init__(
         self, store: StateStore, client: NodeClient, folder: Path, file: Path, telemetry: Telemetry
     ) -> None:
-        """Prepare the thread. It starts only when there is a Node, and `folder` exists."""
+        """Prepare the thread. It starts only when there is a Node, and `folder` exists.
+
+        `folder` is the state folder of `owner-first`. `file` gets the Node's DaemonSet and static pods.
+        """
         self._store = store
         self._client = client
         self._folder = folder
@@ -126,6 +129,7 @@ class MemoryMonitor:
         """
         stored = read_own_pods(self._file)
         problem = ""
+        # `_loan_id` is "" while the Node is closed, and None without a Node or without `owner-first`.
         with_closed_flag = attrs.evolve(stored, closed=self._loan_id == "")
         try:
             # Write the flag first, because the list request may fail.

@@ -73,7 +73,10 @@ def _warning_for(entry: str, pattern: Pattern, exceptions: list[Pattern]) -> str
 
 
 def config_mistakes(config: AgentConfig) -> list[str]:
-    """Return each doubtful entry of an agent's configuration, with its mistake and remedy."""
+    """Return each doubtful entry of an agent's configuration, with its mistake and remedy.
+
+    Return none if the configuration is not `armed`, that is, if it makes the agent watch for nothing.
+    """
     entries = (*config.match_commands, *(pattern.entry for pattern in config.programs))
     return [f"{entries[index]!r}: {text}" for index, text in mistakes(entries)] if config.armed else []
 
@@ -95,7 +98,9 @@ def _split_into_programs(text: str) -> list[str]:
     the arguments of a command, or a title.
     """
     has_option = _OPTION.search(text) is not None
-    if _PUNCTUATION.search(text) and (", " in text or "\n" in text or not has_option):
+    # In a command with options, punctuation may belong to an argument, as in `--cpus=1,2`.
+    punctuation_separates = not has_option or ", " in text or "\n" in text
+    if punctuation_separates and _PUNCTUATION.search(text):
         return _PUNCTUATION.split(text)
     for conjunction in _CONJUNCTION.finditer(text):
         before = text[: conjunction.start()]

@@ -55,11 +55,17 @@ class Presence:
         return Presence(signs=frozenset(signs), since=now if count_restarts else self.since, checked=now)
 
     def interrupted(self) -> "Presence":
-        """Return a copy in which the count of the owner's absence starts again at the next check."""
+        """Return a copy in which the count of the owner's absence starts again at the next check.
+
+        Any sign of the owner restarts the count, so the copy gets the sign UNKNOWN.
+        """
         return Presence(self.signs | {Sign.UNKNOWN}, self.since, self.checked)
 
     def absence(self, now: float) -> float:
-        """Return the seconds for which the owner is known to be away; 0 if the last check is too old."""
+        """Return the seconds for which the owner was away at the last check.
+
+        Return 0 if that check has found a sign of the owner, or is too old at the uptime `now`.
+        """
         return 0.0 if self.signs or now - self.checked > _GAP else self.checked - self.since
 
     def answer(self, now: float, node: NodeState | None, at: datetime) -> Heartbeat:

@@ -27,7 +27,8 @@ def earlyoom_warnings(arguments: Sequence[str], meminfo: str) -> Iterator[str]:
     options = _threshold_options(arguments)
     acts_at_available = _threshold_bytes(room.size, options.get("m"), options.get("M"))
     swapped_by_then = max(swap_size - _threshold_bytes(swap_size, options.get("s"), options.get("S")), 0)
-    # By then, pods have given way for the owner's swap too. Half of that may still be in memory, compressed.
+    # earlyoom acts only after `swapped_by_then` bytes are in swap. `ownerFirst` counts the owner's swap as
+    # needed memory, so it acts that much earlier. Count only half: swap may be compressed in memory.
     if room.size and "--dryrun" not in arguments and acts_at_available > room.reserve + swapped_by_then // 2:
         yield (
             f"earlyoom can end a program of the owner at {acts_at_available // MIB} MiB of available memory, "

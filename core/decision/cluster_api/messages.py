@@ -69,7 +69,7 @@ def replacing_incomplete(machine: str, role: str) -> str:
 
 
 def replacing_displaced(machine: str, user: str) -> str:
-    """Say that a Machine is deleted, and its host left alone, because the object `user` has installed it."""
+    """Say that a Machine is deleted without a reset, because the RemoteMachine `user` has its host."""
     return f"deleting Machine {machine} without a reset: its host belongs to RemoteMachine {user}"
 
 
@@ -297,10 +297,10 @@ def host_left_alone(node: str, bootstrap_kind: str) -> str:
 
 
 def reset_missed(reported: str, bootstrap_kind: str) -> str:
-    """Warn that a removed host's kubelet was never reset, and that after an uninstall no join will do it.
+    """Warn that a removed host still has its kubelet, and that no later join will reset the host.
 
-    `reported` is the message of the condition HostReset. The reset command is added if that lacks it, as in
-    earlier releases.
+    `reported` is the stored message of the condition HostReset. Earlier releases wrote it without the reset
+    command, so the command is added if it is missing.
     """
     remedy = _how_to_reset(bootstrap_kind)
     text = f"{reported}; no next join follows"
@@ -308,7 +308,7 @@ def reset_missed(reported: str, bootstrap_kind: str) -> str:
 
 
 def reset_at_risk(why: str, bootstrap_kind: str) -> str:
-    """Warn that a host may keep its kubelet, because a provider can uninstall that only while it is on.
+    """Warn that a host may keep its kubelet: Cluster API can reset only a host that is switched on.
 
     `why` is the reason to doubt that the host is on. The message ends with the manual remedy.
     """

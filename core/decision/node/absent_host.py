@@ -83,10 +83,14 @@ def _deletion_times(
 
 
 def _toleration_end(pod: PodView, since: datetime) -> datetime | None:
-    """Return when a pod's toleration of a Node that is unreachable `since` then ends; None for never."""
+    """Return when a pod stops tolerating its unreachable Node; None for never.
+
+    `since` is when the Node got the taint `unreachable`.
+    """
     if pod.unreachable_seconds is None or pod.unreachable_seconds > _FOR_EVER:
         return None
-    # A pod that was bound to the silent Node gets its whole toleration, or it would be replaced in a loop.
+    # For a pod that arrived after the taint, count from its arrival.
+    # Otherwise each replacement pod on this Node would be deleted at once, in a loop.
     start = since if pod.running else max(since, pod.arrived_at or since)
     return later(start, timedelta(seconds=max(pod.unreachable_seconds, 0)))
 

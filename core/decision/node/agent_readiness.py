@@ -138,8 +138,10 @@ def _with_taint_named(readiness: Readiness) -> Readiness:
 def _is_agent_needed_now(context: ReconcileContext) -> bool:
     """Whether AgentReady matters now: the agent could free the host sooner, or could open a closed Node."""
     if context.may_keep_host:
+        # An urgent removal already frees the host as fast as possible.
         return context.target.manner is not Manner.NOW
     node = context.joined
+    # A closed Node opens when its agent answers the controller's ask: the owner is away.
     return node is not None and node.ready and is_asked(node, context.now)
 
 
@@ -157,7 +159,8 @@ def _by_heartbeat(
         text = messages.agent_not_seen(node.name, spec, lent=context.keeps_host)
         problem = ConditionState("Unknown", reasons.AGENT_NOT_SEEN, text)
         return _starting_or_problem(context, stored, starting, problem)
-    # A heartbeat from before this process may have any age. Until it changes, the stored reason counts.
+    # A heartbeat that was on the Node before this controller started may have any age.
+    # So until the agent has renewed it, the reason of the stored condition counts.
     renewed = context.obs.heartbeat is None or context.obs.heartbeat.renewed
     stored_reason = stored.reason if stored is not None else ""
     silent_at = _heartbeat_expiry(context, context.policy.agent_silent_after)
@@ -206,7 +209,8 @@ def _lock_overdue_at(context: ReconcileContext, stored: Condition | None) -> dat
 
     The wait counts from when the stored condition became True.
     """
-    if stored is not None and stored.reason == reasons.LOCK_NOT_REPORTED:
+    is_warned_already = stored is not None and stored.reason == reasons.LOCK_NOT_REPORTED
+    if is_warned_already:
         return context.now
     since = stored.last_transition_time if stored is not None and stored.status == "True" else None
     return later(since or context.now.replace(microsecond=0), _FIRST_LOCK_TIMEOUT)

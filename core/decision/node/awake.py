@@ -27,7 +27,7 @@ def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tupl
     if node is None or spec is None or not context.keeps_host or context.paused_by is not None:
         return (), ()
     if context.target.manner is Manner.NOW:
-        return (), ()  # the owner waits for the other requests
+        return (), ()  # an urgent removal must not wait for a write of this label
     if spec.reclaim is None or not spec.reclaim.keep_awake:
         removal = _set_awake_until(node, None) if AWAKE_UNTIL in node.labels else ()
         return removal, ()

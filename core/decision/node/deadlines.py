@@ -34,7 +34,7 @@ def _with_deadlines(context: ReconcileContext, shutdown: Shutdown) -> Shutdown:
     They count from when the drain has a slot and nothing is paused.
     """
     if context.paused_by is not None:
-        # After the pause, the drain begins again.
+        # While the host is still lent, clear the times, so that the drain begins again after the pause.
         unstarted = attrs.evolve(
             shutdown, started_at=None, drain_deadline=None, deadline=None, drained_at=None
         )
@@ -89,11 +89,14 @@ def outlasts_deadlines(context: ReconcileContext, shutdown: Shutdown) -> bool:
     Then the drain ends only when the Node is empty, when the target changes, or at `forced_end`.
     """
     ends = forced_end(context, shutdown)
-    held = context.machine.intent.on_drain_timeout is DrainTimeout.HOLD
-    return held and (ends is None or context.removal_time < ends)
+    ignores_timeout = context.machine.intent.on_drain_timeout is DrainTimeout.HOLD
+    return ignores_timeout and (ends is None or context.removal_time < ends)
 
 
 def forced_end(context: ReconcileContext, shutdown: Shutdown) -> datetime | None:
-    """Return when `--force-finalizer-on-timeout` ends the held drain of a deleted machine; None for never."""
+    """Return when a drain ends despite `onDrainTimeout: Hold`; None for never.
+
+    Only the drain of a deleted machine has such an end, and only with `--force-finalizer-on-timeout`.
+    """
     forced = context.policy.force_finalizer_on_timeout and context.machine.metadata.deleting
     return later(shutdown.deadline, context.policy.cleanup_grace) if forced and shutdown.deadline else None

@@ -67,8 +67,10 @@ def is_completing(pod: PodView) -> bool:
 def _is_ending(pod: PodView) -> bool:
     """Whether a finished pod waits for its kubelet to delete it. The drain waits for that, too.
 
-    Its kubelet first reports the end of the containers, and unmounts the volumes afterwards. A finalizer uses
-    nothing on the host, and can stay long: a Job with `backoffLimitPerIndex` keeps a pod until its successor.
+    The kubelet first reports the end of the containers, and unmounts the volumes afterwards.
+
+    The drain does not wait for a pod that only a finalizer keeps. Such a pod uses nothing on the host, and
+    can stay long: a Job with `backoffLimitPerIndex` keeps it until the next pod of that index exists.
     """
     return pod.finished and pod.deleting and not (pod.mirror or pod.daemon or pod.kept_by_finalizer)
 
@@ -98,6 +100,7 @@ def drain_of(
     grace_limit = _grace_limit_seconds(node, deadline, now)
     owners = {controller_of(pod) for pod in remaining} if returning else set()
     still_returning = tuple([entry for entry in returning if entry.owner in owners])
+    # Here, an owner is a pod's controller, and `evicted_at` is the time of its pods' next eviction.
     owners_in_back_off = {entry.owner for entry in still_returning if now < entry.evicted_at}
     due_pods = [pod for pod in leaving if not pod.deleting and controller_of(pod) not in owners_in_back_off]
     return Drain(
@@ -114,7 +117,8 @@ def drain_of(
 def _grace_limit_seconds(node: NodeView, deadline: datetime | None, now: datetime) -> int | None:
     """Return the longest grace period that an eviction may grant; None for no limit."""
     if not node.reachable:
-        return 1  # a grace period would begin when the owner wakes the host
+        # The kubelet starts the grace period only when the host is back, and then its owner needs it.
+        return 1
     if deadline is None:
         return None
     # A grace of 0 would be a forced deletion.
@@ -154,7 +158,8 @@ def forced_deletions(
 ) -> list[DeletePod]:
     """Return the deletions that stop all pods at once.
 
-    No label exempts a pod. Pods that keep coming back are skipped during their back-off.
+    No label exempts a pod. Pods that have come back more than once are skipped during their back-off, which
+    ends at `evicted_at`.
     """
     owners_in_back_off = {entry.owner for entry in returning if entry.times > 1 and now < entry.evicted_at}
     return [
@@ -177,9 +182,9 @@ def unstoppable_pods(pods: Sequence[PodView]) -> tuple[str, ...]:
 def forced_deletion(pod: PodView, node: NodeView) -> DeletePod:
     """Return the action that stops a pod at once.
 
-    A kubelet before 1.31 takes the grace period 0 for a missing one, and grants the pod's own
-    (kubernetes#120449). It gets 1 second instead. No deletion with 0 may follow: on a busy host, it would
-    replace the first one.
+    A kubelet before 1.31 treats the grace period 0 as unset, and grants the pod's full grace period
+    (kubernetes#120449). On such a Node, the deletion has 1 second instead. Do not delete that pod again
+    with 0: a busy kubelet would see only the second deletion.
     """
     version = re.match(r"v?(\d{1,4})\.(\d{1,4})", node.kubelet_version)
     accepts_zero_grace = version is not None and (int(version[1]), int(version[2])) >= (1, 31)
@@ -199,7 +204,8 @@ def confirmed_deletion(pod: PodView) -> DeletePod:
 def controller_of(pod: PodView) -> str:
     """Return the controller that would replace a pod, as `namespace/kind/name`.
 
-    Some programs replace pods without owning them, so the other pods of a namespace count as one owner's.
+    All pods of a namespace that have no controller share one such name, because some programs replace pods
+    without setting an owner reference.
     """
     return f"{pod.namespace}/{pod.owner or 'pods without an owner'}"
 
@@ -225,8 +231,9 @@ class DrainHistory:
     def seen(self, pods: Sequence[PodView], evicted: Collection[str], now: datetime) -> "DrainHistory":
         """Return the history after `pods` were listed. `evicted` has the uids evicted since the last call.
 
-        A new pod whose controller has had a pod evicted counts as a return, and prolongs that controller's
-        back-off. Without it, a pod that tolerates the cordon would be evicted in a tight loop.
+        Here, an owner is a pod's controller. If an owner has had a pod evicted, each listing with a new pod
+        of that owner counts as a return, and prolongs the owner's back-off. Without the back-off, a pod that
+        tolerates the cordon would be evicted in a tight loop.
         """
         newly_evicted_owners = {self.owners.get(uid, "") for uid in evicted} - {""}
         evicted_owners = self.evicted | newly_evicted_owners
@@ -249,5 +256,6 @@ class DrainHistory:
 def _count_return(owner: str, before: ReturningPods | None, now: datetime) -> ReturningPods:
     """Count one more return of an owner's pods, and double the back-off before their next eviction."""
     times = before.times if before is not None else 0
-    wait = min(FIRST_WAIT * 2 ** min(times, 10), LONGEST_WAIT)
+    doublings = min(times, 10)  # limited, so that the timedelta cannot overflow
+    wait = min(FIRST_WAIT * 2**doublings, LONGEST_WAIT)
     return ReturningPods(owner=owner, times=times + 1, evicted_at=later(now, wait))

@@ -46,6 +46,8 @@ def notice_of(context: ReconcileContext) -> Notice | None:
 
     The Node's labels and the taint `leaving` follow from these times, so that pods can avoid a Node that
     leaves soon. The end is the provider's announcement, extended or replaced by that of an override.
+
+    `leaves_at` is the announced end. `stays_until` is only a lower bound: the machine stays at least so long.
     """
     spec = context.machine.spec
     target = context.target
@@ -65,7 +67,8 @@ def notice_of(context: ReconcileContext) -> Notice | None:
             if leaves_at is not None:
                 leaves_at = max(leaves_at, target.until)
         elif _opens_by(context, target.until):
-            # A window opens before the override ends. Only then does the provider announce its end.
+            # A window opens before the override ends, so the machine may stay longer, and gets no taint.
+            # The provider announces the end of that window only after it has opened.
             return Notice(leaves_at=target.until)
         else:
             leaves_at = target.until
@@ -74,7 +77,7 @@ def notice_of(context: ReconcileContext) -> Notice | None:
         return Notice(stays_until=stays_until)
     taint_at = later(leaves_at, -timedelta(seconds=spec.notice.seconds))
     if stays_until is not None and stays_until >= leaves_at:
-        stays_until = None
+        stays_until = None  # the lower bound adds nothing to `leaves_at`
     return Notice(leaves_at=leaves_at, taint_at=taint_at, stays_until=stays_until)
 
 
@@ -87,7 +90,8 @@ def _opens_by(context: ReconcileContext, at: datetime) -> bool:
 def notice_taints(notice: Notice | None, now: datetime, kept: Sequence[Taint]) -> tuple[NodeTaint, ...]:
     """Return the taint `leaving` if it is due, or if `kept` already has it; else no taint.
 
-    A Node keeps the taint during its removal, because the drain may have to wait.
+    During a removal, `kept` has the taints that we have set on the Node; otherwise it is empty. So the Node
+    keeps the taint during its removal, in which the drain may have to wait.
     """
     due = notice is not None and notice.taint_at is not None and now >= notice.taint_at
     return (_TAINT,) if due or _has_leaving_taint(kept) else ()
@@ -98,8 +102,8 @@ def notice_events(
 ) -> tuple[Event, ...]:
     """Return the Event LeavingSoon if the taint `leaving` is in `recorded`, but not yet in status.
 
-    `recorded` has the taints that the Node's annotation lists as ours. Status catches up with the same write,
-    so the Event is emitted once.
+    `recorded` has the taints that the Node's annotation lists as ours. The decision that emits the Event also
+    copies them to `status.appliedNodeTaints`, so the Event is emitted once.
     """
     if notice is None or notice.leaves_at is None:
         return ()

@@ -47,7 +47,8 @@ def last_report(machine: MachineView, now: datetime) -> HostReport:
 def stored_kept_until(machine: MachineView) -> datetime | None:
     """Return the end of the owner's `request --until` according to status; None without one.
 
-    Release 0.4.0 stored it in `nextTransition`, and only while the keep decided the target.
+    Normally this is `status.keptUntil`. Release 0.4.0 lacked that field, and used `nextTransition` while the
+    keep decided the target. So for a plain Node without `keptUntil`, look for the signs of such a keep.
     """
     status = machine.status
     if status.kept_until is not None or not machine.intent.node_name:

@@ -17,10 +17,11 @@ from fivespot.core.protocol.node_metadata import LEASE
 def wake_at_value(context: ReconcileContext, node: NodeView, *, waits_for_owner: bool) -> str | None:
     """Return the value of `wake-at`: the earliest start of the next loan; None if that is unknown.
 
-    A time in the past stays as it is, unless `waits_for_owner` is true: the Node is closed after this patch,
-    and waits for its owner to leave. Then the time is renewed when that is due.
+    With `spec.reclaim.wakeUp`, the agent reads this annotation, and wakes its sleeping host at that time.
 
-    With `spec.reclaim.wakeUp`, the agent reads this annotation, and wakes its sleeping host then.
+    If a loan could begin now, and the Node's value is already in the past, that value stays.
+    `waits_for_owner` says that the Node will be closed, and waits for its owner to leave. In that case the
+    past value is replaced once `wake_renewal` is due.
     """
     if not _wakes_up(context):
         return None
@@ -39,7 +40,8 @@ def wake_at_value(context: ReconcileContext, node: NodeView, *, waits_for_owner:
 def recheck_at_value(context: ReconcileContext) -> str | None:
     """Return the value of `recheck-at`: when a sleeping host has to wake and read its Node again; or None.
 
-    This is needed because a provider announces only its next change, and nothing after it.
+    A provider announces only its next change. So the host has to wake where the known schedule ends: at the
+    end of the window, or of a keep or an override that outlasts it (ADR/0066).
     """
     if not _wakes_up(context):
         return None
@@ -48,17 +50,19 @@ def recheck_at_value(context: ReconcileContext) -> str | None:
     if (earliest := _earliest_loan(context, opens or closes)) is None:
         return None
     offer = offer_of(context.facts)
-    if not (offer.is_override_on or context.facts.schedule.active):
+    is_offered_now = offer.is_override_on or context.facts.schedule.active
+    if not is_offered_now:
+        # If the loan is put off beyond the start of the next window, that window may have closed by then.
         is_put_off = opens is not None and max(opens, context.now) < earliest
         return format_instant(earliest.replace(microsecond=0)) if is_put_off else None
-    end = offer.until if offer.is_override_on else closes
-    if end is None or end <= context.now:
+    offer_ends = offer.until if offer.is_override_on else closes
+    if offer_ends is None or offer_ends <= context.now:
         return None
-    return format_instant(max(earliest, end).replace(microsecond=0))
+    return format_instant(max(earliest, offer_ends).replace(microsecond=0))
 
 
 def wake_renewal(context: ReconcileContext, node: NodeView) -> datetime | None:
-    """Return when to renew `wake-at` on a Node that is closed and asked; None if its host sleeps.
+    """Return when to renew `wake-at` on a Node that waits for its owner to leave; None if its host sleeps.
 
     The annotation tells the agent when to wake its host. The result is also None without the annotation, or
     if the policy renews nothing.
@@ -66,6 +70,7 @@ def wake_renewal(context: ReconcileContext, node: NodeView) -> datetime | None:
     present = keys.WAKE_AT.on(node)
     if present is None or not node.ready or not context.policy.renew_marks:
         return None
+    # `wake-at` is a start, not an expiry. It is renewed as if it expired `LEASE` after that start.
     return renewal_of(later(present, LEASE))
 
 
@@ -106,14 +111,15 @@ def _ends_of_schedule_and_override(facts: Facts, opens: datetime | None) -> tupl
     if offer.up:
         return ()
     schedule_end = () if facts.schedule.active else (opens,)
-    return schedule_end if offer.decider is facts.schedule.decider else (*schedule_end, offer.until)
+    has_stronger_rule = offer.decider is not facts.schedule.decider
+    return (*schedule_end, offer.until) if has_stronger_rule else schedule_end
 
 
 def _end_of_hold(ends: Ends, opens: datetime | None, now: datetime) -> datetime | None:
     """Return the earliest end of a hold; None if unknown. `opens` is the start of the next window.
 
-    A hold that the owner's absence or keep ends gives `now`: the caller assumes that the owner is away, and
-    adds the end of a keep itself.
+    Return `now` if the hold ends when the owner is away, or when the owner's keep ends. The caller assumes
+    that the owner is away, and considers the end of the keep separately.
     """
     if ends.absence or ends.keeping:
         return now

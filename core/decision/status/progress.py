@@ -15,7 +15,7 @@ def stalls_at(context: ReconcileContext, plan: Plan) -> datetime | None:
         return None
     stored = condition(context.status.conditions, reasons.PROGRESSING)
     if stored is not None and stored.status == "False":
-        return context.now
+        return context.now  # Progressing=False means that the wait has already stalled
     waiting_since = stored.last_transition_time if stored is not None else None
     return later(waiting_since or context.now.replace(microsecond=0), context.policy.stalled_after)
 

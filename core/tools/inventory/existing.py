@@ -93,14 +93,17 @@ def replaced_fields(manifest: Manifest, stored: Manifest) -> list[str]:
 
 
 def described(provider: Manifest) -> str:
-    """Return the zone and the usual hours of a provider on one line; for another kind, its spec."""
+    """Return a provider's spec on one line, without `overrides` and `enabled`.
+
+    For a schedule by the clock, this leaves its time zone and its usual hours.
+    """
     spec = provider.get("spec") or {}
     usual = {key: value for key, value in spec.items() if key not in ("overrides", "enabled")}
     return one_line(json.dumps(usual, ensure_ascii=False, sort_keys=True).replace('"', ""), 300)
 
 
 def host_of(machine: Manifest) -> str:
-    """Return the name of a machine's Node, or else its address and port."""
+    """Return the address and port of a Cluster API machine's host, else its `spec.node.name`, else ""."""
     fields = value_at(machine, *HOST.split("."))
     return host_in(fields) if isinstance(fields, Mapping) else value_at(machine, "spec", "node", "name") or ""
 
@@ -112,7 +115,7 @@ def references_of(body: Manifest) -> Iterator[Key]:
     elif body["kind"] == COMPOSITE.name:
         try:
             yield from ((each.kind, each.name) for each in read_composite(body.get("spec") or {}).references)
-        except InvalidSpec:  # it has no answer, whatever its members say
+        except InvalidSpec:  # an invalid composite has no answer, so its members do not matter
             return
 
 

@@ -46,7 +46,7 @@ def column_notes(sheet: Sheet, labels: Sequence[str]) -> list[str]:
     An ignored column gets a warning if its heading suggests that it was meant to have an effect. `labels` are
     the columns that become labels, and so are not ignored.
     """
-    # A misspelt column becomes a label, so the note says which it is.
+    # A name that is not in COLUMNS becomes a label. The note says so, because the name may be misspelt.
     notes = [
         f"{'' if column in COLUMNS else 'the label '}{column} is read from the column {heading}"
         for column, heading in sheet.sources.items()

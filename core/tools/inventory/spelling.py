@@ -27,6 +27,7 @@ def as_label(text: str, marks: str = "._-") -> str:
     """
     letters = unicodedata.normalize("NFKD", text.replace("ß", "ss"))
     plain = "".join(letter for letter in letters if not unicodedata.combining(letter))
+    # A letter outside ASCII, a leading negative number, an HTML end tag, or a terminal's escape sequence.
     if re.search(r"(?![a-zA-Z0-9_])\w|^[-\u2212\u2013][0-9]|</|\x1b", plain):
         return text
     words = re.split(f"[^a-zA-Z0-9{marks}]+", plain)

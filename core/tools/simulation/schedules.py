@@ -144,7 +144,7 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
             schedule = self._by_key[key].schedule
             status = self._by_key[key].view.status
             own_zone = schedule.timezone if schedule is not None else stored_status(status).effective_timezone
-            self._zones[key] = zone_names() & {own_zone}
+            self._zones[key] = zone_names() & {own_zone}  # empty if the zone is missing or unknown
             for member in self._members_of(key):
                 self._composites_above.setdefault(member, []).append(key)
                 self._zones[key] |= self._zones.get(member, frozenset())
@@ -159,9 +159,11 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         return len(self._by_key)
 
     def advance(self, key: ProviderKey, now: datetime) -> list[ProviderKey]:
-        """Update a provider for `now`, and the composites above it. Return those whose status changed."""
-        if self._by_key[key].disturbed:
-            self._members[key[1]] = self._member_lookups(key[1])
+        """Update a provider for `now`, and the composites that depend on it. Return the changed keys."""
+        _, namespace, _ = key
+        was_changed_by_script = self._by_key[key].disturbed
+        if was_changed_by_script:
+            self._members[namespace] = self._member_lookups(namespace)
         # Members come first, so a composite is updated once, however many of them change.
         changed = []
         heap = [(self._update_order[key], key)]
@@ -177,9 +179,10 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         return changed
 
     def state(self, key: ProviderKey, now: datetime) -> bool:
-        """Update one provider for `now`, but no composite above it. Return whether its status changed."""
+        """Update one provider for `now`, but no composite that depends on it. Return whether it changed."""
         self._updated.add(key)
-        return self._by_key[key].advance(now, self._members[key[1]])
+        _, namespace, _ = key
+        return self._by_key[key].advance(now, self._members[namespace])
 
     def since(self, key: ProviderKey, now: datetime) -> datetime | None:
         """Return since when a provider has had its answer for `now`; None if unknown."""
@@ -187,7 +190,8 @@ class Providers(Mapping[ProviderKey, SimulatedProvider]):
         active = self._by_key[key].status.active
         if logic is None or active is None:
             return None
-        return Forecast(self._members[key[1]], now, searches_past=True).change(logic, active)
+        _, namespace, _ = key
+        return Forecast(self._members[namespace], now, searches_past=True).change(logic, active)
 
     def members(self, namespace: str) -> Members:
         """Return the providers that a composite in this namespace can refer to."""

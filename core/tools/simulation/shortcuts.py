@@ -120,7 +120,8 @@ def may_decide(annotation: str) -> bool:
 
 def may_copy_windows(machine: MachineView) -> bool:
     """Return whether the machine behaves alike in each window, so that a simulation may copy its windows."""
-    # An override, or a hold after a reclaim, ends independently of the provider's answers.
+    # A hold after a reclaim, or an annotation such as an override, ends at a time of its own, so the windows
+    # would differ. The annotation PAUSED is allowed, because it has no end.
     return (
         machine.status.reclaim is None
         and all(key == PAUSED or not may_decide(key) for key in machine.metadata.annotations)

@@ -261,15 +261,18 @@ def _unpaused(fleet: Fleet) -> Fleet:
 def _compare_lent_time(
     old: Fleet, new: Fleet, start: datetime, end: datetime, timezone: str | None
 ) -> Difference:
-    """Simulate both fleets once, and return the differences in lent time, without those in fields."""
+    """Simulate both fleets, and return the differences in lent time, without those in fields."""
     old_timelines, old_targets = _forecast(old, start, end)
     new_timelines, new_targets = _forecast(new, start, end)
-    if held := held_answers(old_targets, new_targets):
-        new_timelines, new_targets = _forecast(with_answers(new, held), start, end)
-    # A wanted machine may wait for its host, and a paused one stays as it is.
+    # If a machine's new provider has no answer, a cluster keeps the last one. Simulate again with that.
+    if last_answers := held_answers(old_targets, new_targets):
+        new_timelines, new_targets = _forecast(with_answers(new, last_answers), start, end)
+    # The timelines say what is lent, and the targets only what is wanted. The two can differ:
+    # a wanted machine may wait for its host, and a paused one stays as it is.
     lent_now = _lent_at(start, old_timelines)
     will_be_lent = _lent_at(start, new_timelines)
-    stays = {
+    # A machine does not leave if it remains lent, or if it was wanted but not lent yet.
+    not_leaving = {
         key
         for key in old_targets
         if key in will_be_lent or (old_targets[key].target.up and key not in lent_now)
@@ -289,7 +292,9 @@ def _compare_lent_time(
         start=start,
         end=end,
         timezone=timezone,
-        leaving={key: why for key, why in leaving(old_targets, new_targets).items() if key not in stays},
+        leaving={
+            key: why for key, why in leaving(old_targets, new_targets).items() if key not in not_leaving
+        },
         joining={key: new_targets[key].target.why for key in sorted(will_be_lent - lent_now)},
         added=tuple(sorted(new_timelines.keys() - old_timelines.keys())),
         removed=tuple(sorted(old_timelines.keys() - new_timelines.keys())),
@@ -305,6 +310,7 @@ def _forecast(fleet: Fleet, start: datetime, end: datetime) -> tuple[dict[str, T
     """Return the timeline of each machine, and whether and why it is wanted at `start`."""
     # Without delays, the times of a difference are the times in the schedules.
     run = simulate(fleet, start=start, end=end, delays=NO_DELAYS)
+    # The machines of a group behave alike, so only the first is explained, and the others share the result.
     keys_by_first = {group[0].key: [story.key for story in group] for group in run.groups}
     first_machines = tuple(machine for machine in fleet.machines if machine.key in keys_by_first)
     explanations: dict[str, Explanation] = {}
@@ -316,8 +322,13 @@ def _forecast(fleet: Fleet, start: datetime, end: datetime) -> tuple[dict[str, T
 
 def _lent_at(at: datetime, machines: Mapping[str, Timeline]) -> set[str]:
     """Return the machines that are lent at `at`, which must be the start of their timelines."""
-    lent = {it for it in set(machines.values()) if any(start == at for start, _ in it.spans(Activity.LENT))}
-    return {key for key, timeline in machines.items() if timeline in lent}
+    # Many machines share a timeline, so each timeline is checked only once.
+    lent_timelines = {
+        timeline
+        for timeline in set(machines.values())
+        if any(start == at for start, _ in timeline.spans(Activity.LENT))
+    }
+    return {key for key, timeline in machines.items() if timeline in lent_timelines}
 
 
 def _gain_and_loss(

@@ -103,7 +103,8 @@ def result_of(window: Period) -> WindowOutcome:
     """Classify a window by how most of its time was used, such as lent or lost to a fault."""
     if is_lost(window):
         return WindowOutcome.LOST
-    if window.unwatched or 2 * window.unknown > window.offered:
+    is_mostly_unknown = 2 * window.unknown > window.offered
+    if window.unwatched or is_mostly_unknown:
         return WindowOutcome.UNKNOWN
     if window.lent >= _FULLY_LENT_SHARE * window.offered:
         return WindowOutcome.LENT
@@ -124,6 +125,7 @@ def causes_of(period: Period) -> list[str]:
         use for use in uses_longest_first if getattr(period, use) > (1 - _FULLY_LENT_SHARE) * period.offered
     ]
     if not notable_uses and not period.faults and period.offered:
+        # Time was lost, but every single cause is small: name the longest, so that there is an explanation.
         notable_uses = uses_longest_first[:1]
     return [*map(fault_in_words, fault_reasons(period)), *(_CAUSES[use] for use in notable_uses)]
 

@@ -140,8 +140,9 @@ def _why_no_kubeconfig(kubeconfig: str | None, *, in_pod: bool) -> str:
 
 
 def kubeconfig_advice(distributions: Iterable[Distribution] = DISTRIBUTIONS) -> str:
-    """Return the advice for a user without a kubeconfig. It names those of k0s and others on this host.
+    """Return the advice for a user without a kubeconfig.
 
+    The advice names the admin kubeconfigs that distributions such as k0s have on this host.
     These files are never used unless the user asks: the user may mean another cluster.
     """
     advice = ["name a kubeconfig with --kubeconfig"]
@@ -276,7 +277,10 @@ def _with_tls(context: Context, cluster: Entry) -> Context:
 
 
 def _with_credentials(context: Context, cluster: Entry, user: Entry) -> Context:
-    """Return the context with the user's credentials: certificate, token, password or exec plugin."""
+    """Return the context with the user's credentials: certificate, token, password or exec plugin.
+
+    The plugin is used only if the user has none of the others.
+    """
     certificate = _pem(user, "client-certificate", context.files)
     key = _pem(user, "client-key", context.files) if certificate.content else Pem()
     # OpenSSL would ask for the password of an encrypted key on the terminal.

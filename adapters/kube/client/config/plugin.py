@@ -152,6 +152,7 @@ def _cluster_info(cluster: Entry, authority: bytes) -> Any:
         info["certificate-authority-data"] = base64.b64encode(authority).decode()
     extensions = {item.text("name"): item.fields.get("extension") for item in cluster.parts("extensions")}
     try:
+        # The plugin gets this as JSON, so the round trip refuses other YAML values now, such as a date.
         return json.loads(json.dumps({**info, "config": extensions.get(f"{_GROUP}/exec")}))
     except (TypeError, ValueError, RecursionError):
         raise cluster.refused("extensions", "write only values that JSON has") from None

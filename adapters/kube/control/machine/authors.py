@@ -92,7 +92,8 @@ class Authors:
     async def _mark(self, pod: DeletePod, why: Disruption) -> None:
         """Patch the condition DisruptionTarget into a pod's status. Log only the first failure in a row.
 
-        Only a few patches run at once. A patch that has waited too long first lets the deletions pass.
+        Only a few patches run at once. If a patch gets its turn only after `mark` has stopped waiting for it,
+        pods are being deleted already. The patch then sleeps briefly, so that the deletions come first.
         """
         late_at = self._clock.monotonic() + BORROWER_WRITE_TIMEOUT
         condition = pod_condition(why, self._clock.now())
@@ -112,6 +113,6 @@ class Authors:
 
 async def _while_leading(work: Coroutine[Any, Any, None]) -> None:
     """Run background work, and end it quietly if this process loses leadership."""
-    # The election ends the process.
+    # The error needs no handling here: the leader election itself ends the process.
     with contextlib.suppress(LeadershipLost):
         await work

@@ -132,8 +132,8 @@ class MachineController:
     async def run(self, wait_to_lead: Callable[[], Awaitable[object]]) -> None:
         """Start the watches, await `wait_to_lead()`, then reconcile until `stop` is called.
 
-        An instant that it returns is the previous leader's last renewal of the Lease. The records
-        count the time since then as unknown.
+        `wait_to_lead` may return the time of the previous leader's last renewal of the Lease. Each machine's
+        `status.record` then counts the time since that renewal as unknown.
 
         Raises:
             LeadershipLost: this process may not write any more.
@@ -200,7 +200,8 @@ class MachineController:
         view = self._views[key]
         memory = self._memory.get(key)
         if memory is not None and memory.owner_waits_since is not None:
-            # During its head start, the key has a timer.
+            # The ordinary reconcile first has `HEAD_START` seconds to end the pods. Then a timer enqueues
+            # the key, and `stops_work` becomes true.
             due = memory.stops_work
         else:
             # Only an estimate, which must miss nothing: `stop_work` decides.
@@ -211,7 +212,10 @@ class MachineController:
             self._stopping.enqueue([key])
 
     def _urgency(self, key: str) -> Urgency:
-        """Return a changed machine's priority in the queue. The loop is built before the router exists."""
+        """Return a changed machine's priority in the queue.
+
+        `_loop` gets this method instead of the router's, because it is built before `_router` exists.
+        """
         return self._router.urgency(key)
 
     def _reconciler(self, resource: Resource, recording: Recording, *, urgent: bool) -> Reconciler:

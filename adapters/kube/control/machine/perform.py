@@ -81,7 +81,8 @@ class KubePerformer:
                 if isinstance(action, act.SetLabels):
                     await self._label(machine, action, send, outcome)
                 elif self._is_urgent(machine):
-                    # The clean-up after a reclaim is not urgent, but must not wait for a silent cluster.
+                    # This branch also covers the clean-up after a reclaim. Although no person waits for the
+                    # clean-up, it must not hang on a child cluster that does not answer.
                     async with asyncio.timeout(URGENT_TIMEOUT):
                         done = await self._children.writes.perform(child_key(machine), action, send)
                     outcome.evicted |= done.evicted

@@ -62,19 +62,21 @@ def unmounts_until(context: CapiContext, capi: CapiMachineView) -> datetime | No
         return None
     since = capi.metadata.deleting_since or context.now
     until = later(since, context.policy.unmount_wait)
-    # Do not wait if the clocks disagree by more than that: the owner needs the host.
+    # `since` is by the API server's clock, and may be in our future. If it is ahead by `unmount_wait` or
+    # more, do not wait either (hence `abs`): the owner needs the host.
     return until if abs(context.now - since) < context.policy.unmount_wait else None
 
 
 def with_unmounts_limited(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that Cluster API stops waiting for a deleted Machine's volumes at `unmounts_until`.
 
-    This limit also applies if the machine is wanted again.
+    Before that time, the plan only requeues the machine. Afterwards, it annotates the Machine to end the
+    wait. This limit also applies if the machine is wanted again.
     """
     capi = value_of(context.capi)
     if capi is None or not capi.metadata.deleting or context.paused_by is not None:
         return plan
-    skip_volume_wait = annotate(capi, EXCLUDE_VOLUME_DETACH)
+    skip_volume_wait = annotate(capi, EXCLUDE_VOLUME_DETACH)  # None if the Machine has this annotation
     we_skip_drain = capi.metadata.annotations.get(EXCLUDE_NODE_DRAINING) == FIELD_MANAGER
     if skip_volume_wait is None or not we_skip_drain or isinstance(context.node, Absent):
         return plan
@@ -95,14 +97,15 @@ def delete_machine(
 ) -> Plan:
     """Return the plan that deletes the Machine. Cluster API then deletes infrastructure, bootstrap and Node.
 
-    If the API server keeps refusing that, the removal is overdue.
-
     The Machine is first annotated, so that Cluster API does not drain it. `why` and `reason` go into status,
     and the actions `after` follow the deletion.
+
+    If the last attempt to delete the Machine has failed, the plan also gets the removal's time-out.
     """
     delete = required(Delete(role=Role.MACHINE, target=reference(capi)))
     text = messages.deleting_machine(capi.metadata.name, why)
-    # The stored status does not show a drain that has ended just now.
+    # After a finished drain, Cluster API need not wait for volumes, so the Machine gets all annotations.
+    # `annotate_to_skip_drain` reads the stored status, and would miss a drain that has ended just now.
     annotating = (
         annotate(capi, *REMOVAL_ANNOTATIONS) if shutdown.drained_at else annotate_to_skip_drain(context, capi)
     )
@@ -170,9 +173,8 @@ def overdue(
         context: the context of the reconcile.
         plan: the plan that waits.
         deadline: when the removal has to end; None if its time has not begun to run.
-        unknown: what could not be read. Without the finalizer, Kubernetes garbage-collects what is left. So
-            the finalizer is removed only if the kind is not served, and not if the object may be readable in
-            a moment.
+        unknown: why an object could not be read, if the plan waits for that. If the cluster does not serve
+            the object's kind, the user gets the advice even before the time-out.
     """
     times_out_at = None if deadline is None else later(deadline, context.policy.cleanup_grace)
     is_late = times_out_at is not None and context.removal_time >= times_out_at
@@ -181,15 +183,18 @@ def overdue(
         remedy = f". {plan.if_stalled}" if plan.if_stalled else ""
         plan = attrs.evolve(plan, reason=reasons.FINALIZER_CLEANUP_TIMED_OUT, remedy=remedy, if_stalled="")
     elif times_out_at is not None:
+        # Requeue at the time-out. `clock_set_by` converts it from the removal's clock to the wall clock.
         plan = attrs.evolve(
             plan, wakes=(*plan.wakes, later(times_out_at, context.obs.clock_set_by)), if_stalled=""
         )
     finalizer_removal = drop_finalizer(context)
     if finalizer_removal is None or context.paused_by is not None or not (is_late or kind_is_unserved):
         return plan
+    # Without our finalizer, Kubernetes garbage-collects the remaining objects.
+    # So the finalizer stays while one of them is only unreadable for the moment.
     may_be_readable_soon = unknown is not None and unknown.served
     if is_late and context.policy.force_finalizer_on_timeout and not may_be_readable_soon:
-        # First, because the API server may refuse the other actions again.
+        # Remove the finalizer first, because the API server may refuse the other actions again.
         return attrs.evolve(plan, groups=(finalizer_removal, *plan.groups))
     meta = context.machine.metadata
     command = shared.remove_finalizers("sm", meta.namespace, meta.name)

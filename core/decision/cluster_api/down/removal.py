@@ -60,10 +60,12 @@ def plan_replacement(context: CapiContext, kept: Plan) -> Plan:
 
     The replacement has its own drain: a stored removal with another cause is ignored.
 
-    `kept` is the plan that asked for the replacement. It supplies the message and the count of attempts.
+    `kept` is the plan that has kept the Machine so far, and now asks for the replacement. It supplies the
+    message and the count of attempts.
     """
     stored = context.status.shutdown
     stored = stored if stored is not None and stored.cause == REPLACEMENT else None
+    # The steps of a removal expect an unwanted machine, so they get a context that describes one.
     as_unwanted = attrs.evolve(
         context,
         status=attrs.evolve(context.status, shutdown=stored),
@@ -76,7 +78,12 @@ def plan_replacement(context: CapiContext, kept: Plan) -> Plan:
 
 
 def _wait_if_unreadable(context: CapiContext) -> Plan | None:
-    """Wait if no object was found, and one could not be read. Phase and references stay as stored."""
+    """Return a plan that waits if none of the machine's objects was found, and some could not be read.
+
+    The caller has ruled out that all objects are absent. Phase and references stay as stored.
+    Return None if the removal can go on: it has begun, an object was found, or it is urgent and status names
+    the Machine.
+    """
     if context.status.shutdown is not None or any(isinstance(part, Present) for _, part in context.parts):
         return None
     if isinstance(context.capi, Unknown) and is_lent(context.status) and context.target.manner is Manner.NOW:
@@ -102,7 +109,8 @@ def _store_reclaim(context: CapiContext, shutdown: Shutdown) -> Plan | None:
     """Return the plan that stores a new reclaim request in status; None without such a request."""
     if context.facts.requested is None:
         return None
-    # Later reconciles have the same text: a new one would need a status write before the pods are deleted.
+    # Use the same message as the later reconciles of this reclaim.
+    # If the message changed, they would have to write status again before they delete the pods.
     why = reclaim_in_progress(context.facts.requested.reason)
     shutdown = _with_pod_count(context, shutdown)
     group = None if shutdown.remaining_pods else _prepare_deletion(context)
@@ -119,7 +127,8 @@ def _prepare_deletion(context: CapiContext) -> Group | None:
     if skip_drain := annotate_to_skip_drain(context, context.running):
         actions.extend(skip_drain.actions)
     node = value_of(context.node)
-    # If the pods could not be listed, the cordon would only be a second wait for a silent cluster.
+    # If the pods could not be listed, the child cluster probably does not answer.
+    # Skip the cordon then, because it would only wait for that cluster a second time.
     if node is not None and not isinstance(context.obs.pods, Unknown):
         actions.extend(cordon(context, node))
     return best_effort(*actions)
@@ -145,7 +154,8 @@ def _drain(context: CapiContext, shutdown: Shutdown) -> Plan:
     plan = graceful(context, shutdown)
     capi = value_of(context.capi)
     node = value_of(context.node)
-    if capi is None or node is None or context.stale is None or plan.parts_to_read:
+    has_stale_request = context.stale is not None
+    if capi is None or node is None or not has_stale_request or plan.parts_to_read:
         return plan
     record, events = stale_request(context, capi.metadata.uid)
     clearing = groups_of(best_effort(*clear_stale(context, node, capi.metadata.uid)))
@@ -155,8 +165,8 @@ def _drain(context: CapiContext, shutdown: Shutdown) -> Plan:
 def _with_reclaim(context: CapiContext, plan: Plan) -> Plan:
     """Extend a plan, so that it stores a new reclaim request in `status.reclaim`, and emits its Events.
 
-    The record also lists the pods that a reclaim cannot stop. Without a request or a Node, the plan is
-    unchanged.
+    The record also lists the pods that a reclaim cannot stop, unless `stop_work` has deleted pods already.
+    The plan is unchanged without a request or a Node, or if it first needs a live read.
     """
     request = context.facts.requested
     node = value_of(context.node)
@@ -170,13 +180,13 @@ def _with_reclaim(context: CapiContext, plan: Plan) -> Plan:
 
 
 def _with_pod_count(context: CapiContext, shutdown: Shutdown) -> Shutdown:
-    """Return `shutdown` with the number of pods to stop, if the pods are listed already.
+    """Return `shutdown` with the number of pods to stop; unchanged if no listed pod needs a deletion.
 
-    A reclaim waits for the kubelet only if there were pods to stop.
+    The count is stored because a reclaim waits for the kubelet only if there were pods to stop.
     """
     pods = [pod for pod in context.pods if has_to_go(pod)]
-    stopping = any(not pod.deleting for pod in pods)
-    return attrs.evolve(shutdown, remaining_pods=len(pods)) if stopping else shutdown
+    has_pods_to_delete = any(not pod.deleting for pod in pods)
+    return attrs.evolve(shutdown, remaining_pods=len(pods)) if has_pods_to_delete else shutdown
 
 
 def _adoption_events(context: CapiContext) -> tuple[Event, ...]:

@@ -37,7 +37,8 @@ def keep_machine(
     phase. `wakes` are times to requeue.
     """
     ready = node is not None and node.ready
-    # `stray_nodes.py` cordons a Node that a failed installation has registered.
+    # A stray Node is one that a failed installation has registered. `stray_nodes.py` cordons it,
+    # so the plan reports the Node as closing (`closes`).
     node_is_stray = (
         context.joined is not None and not context.joined.provider_id and bool(failure_of(context, capi))
     )
@@ -73,7 +74,7 @@ def had_node(context: CapiContext, capi: CapiMachineView) -> bool:
 
 
 def was_ready(context: CapiContext) -> bool:
-    """Whether the Node was Ready before. Status has `provisioning` until then."""
+    """Whether the Node has been Ready. The controller removes `status.provisioning` when it first is."""
     return context.status.node_ref is not None and context.status.provisioning is None
 
 
@@ -86,9 +87,14 @@ def _edited_fields_suffix(context: CapiContext, capi: CapiMachineView) -> str:
 
 
 def _provisioning_status(context: CapiContext, capi: CapiMachineView) -> Provisioning:
-    """Return the new `status.provisioning`. Only a Ready Node resets the count of replacements."""
+    """Return the new `status.provisioning` for a Machine whose Node has not been Ready yet.
+
+    The count of replacements (`attempt`) stays. A planned replacement stays only while the Machine fails.
+    """
     stored = context.status.provisioning or Provisioning()
-    if (capi.unhealthy or failure_of(context, capi)) and stored.replacing == capi.metadata.uid:
+    is_failing = capi.unhealthy or failure_of(context, capi)
+    is_replacement_planned = stored.replacing == capi.metadata.uid
+    if is_failing and is_replacement_planned:
         return stored
     return Provisioning(started_at=capi.metadata.created_at, attempt=stored.attempt)
 
@@ -101,4 +107,5 @@ def _is_unrecorded(context: CapiContext, capi: CapiMachineView) -> bool:
     status = context.status
     if is_lent(status) or not capi.node_name:
         return False
+    # In a resting phase, such as Inactive, status says that the machine has no objects.
     return status.phase is None or status.phase in RESTING

@@ -25,10 +25,10 @@ from fivespot.core.names import FIELD_MANAGER, SKIP_REMEDIATION
 
 
 def replace_displaced(context: CapiContext, capi: CapiMachineView) -> Plan | None:
-    """Replace a Machine whose host another object has installed. The new Machine waits for the host."""
-    if not (user := displaced_by(context)):
+    """Replace a Machine if another RemoteMachine has installed its host. The new one waits for the host."""
+    if not (other_remote_machine := displaced_by(context)):
         return None
-    text = messages.replacing_displaced(capi.metadata.name, user)
+    text = messages.replacing_displaced(capi.metadata.name, other_remote_machine)
     return _replace(context, capi, _keep_and_report(context, capi, reasons.HOST_SHARED, text), at_once=True)
 
 
@@ -47,7 +47,8 @@ def replace_outdated(context: CapiContext, capi: CapiMachineView) -> Plan | None
 def replace_incomplete(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     """Replace a Machine that lacks its bootstrap or infrastructure object, unless its host has joined.
 
-    Cluster API would wait for the object for ever. A create skips an object that a stale cache still has.
+    Cluster API would wait for the missing object for ever. An object can be missing because the controller
+    did not create it: a stale cache still showed the previous object of that name.
     """
     missing = {part: seen for part, seen in context.parts if isinstance(seen, Absent)}
     if not missing or _may_have_joined(context, capi) or context.paused_by is not None:
@@ -67,7 +68,8 @@ def replace_unhealthy(context: CapiContext, capi: CapiMachineView) -> Plan | Non
 
     If its Node was never Ready, this counts as a failed join, and the replacement has a back-off.
     """
-    # Our own annotation comes from the drain.
+    # The controller also sets this annotation in a removal, with the value FIELD_MANAGER.
+    # Any other value is a user's request to leave the Machine alone.
     user_skips_remediation = capi.metadata.annotations.get(SKIP_REMEDIATION, FIELD_MANAGER) != FIELD_MANAGER
     if not capi.unhealthy or context.paused_by is not None or user_skips_remediation:
         return None
@@ -88,7 +90,8 @@ def replace_unhealthy(context: CapiContext, capi: CapiMachineView) -> Plan | Non
 def replace_failed(context: CapiContext, capi: CapiMachineView) -> Plan | None:
     """Report a failing Machine. If its host never joined, replace it.
 
-    k0smotron cannot install a host that missed its reset, and resets it only when the Machine is deleted.
+    A replacement can help: k0smotron cannot install a host that still has an earlier installation, and it
+    removes that installation only when the Machine is deleted.
     """
     failure = failure_of(context, capi)
     if not failure or isinstance(context.obs.node, Unknown):
@@ -108,9 +111,11 @@ def _may_have_joined(context: CapiContext, capi: CapiMachineView) -> bool:
     if not capi.provider_id and not capi.node_name and (stalled or failure_of(context, capi)):
         # If there is a Node, the kubelet of an earlier Machine has registered it.
         return False
-    # An unreadable Node may exist once the Machine has a provider id. One without a provider id does exist.
-    exists = isinstance(context.obs.node, Present) or bool(capi.provider_id)
-    return had_node(context, capi) or (isinstance(context.node, Unknown) and exists)
+    # `context.node` is Unknown if the Node cannot be read, or if it was read but a provider id is missing.
+    # In the first case, a Node may exist once the Machine has a provider id.
+    node_was_read = isinstance(context.obs.node, Present)
+    node_may_exist = node_was_read or bool(capi.provider_id)
+    return had_node(context, capi) or (isinstance(context.node, Unknown) and node_may_exist)
 
 
 def _keep_and_report(
@@ -138,12 +143,14 @@ def _replace(context: CapiContext, capi: CapiMachineView, plan: Plan, *, at_once
     if not at_once and context.now < stored.not_before:
         return attrs.evolve(plan, wakes=(stored.not_before,))
     if isinstance(context.obs.host_users, Unknown):
-        return attrs.evolve(plan, if_stalled=RUN_DOCTOR)  # the deletion may reset the host of another machine
-    # An unhealthy Machine may have lost its Node. If only our cache lacks it, Cluster API drains it.
+        # It is unknown whether another machine uses this host, which the deletion would reset. So wait.
+        return attrs.evolve(plan, if_stalled=RUN_DOCTOR)
+    # Without a Node there is nothing to drain, so delete the Machine now. For an unhealthy Machine, the
+    # cache is proof enough: if the Node does exist, Cluster API drains it.
     if gone(context.node) or (capi.unhealthy and isinstance(context.node, Absent)):
         deletion = required(Delete(role=Role.MACHINE, target=reference(capi)))
         return attrs.evolve(plan, groups=(*plan.groups, deletion))
-    return attrs.evolve(plan, replace=True)
+    return attrs.evolve(plan, replace=True)  # `plan_replacement` drains the Node, and deletes the Machine
 
 
 def _record_replacement(
@@ -154,7 +161,8 @@ def _record_replacement(
     if at_once:
         return attrs.evolve(plan, provisioning=entry)
     earlier_attempts = max(0, stored.attempt or 0)
-    delay = min(context.policy.replace_after * 2 ** min(earlier_attempts, 16), context.policy.replace_at_most)
+    doublings = min(earlier_attempts, 16)  # limited, so that the timedelta cannot overflow
+    delay = min(context.policy.replace_after * 2**doublings, context.policy.replace_at_most)
     replace_at = later(context.now, delay)
     entry = attrs.evolve(
         entry, started_at=capi.metadata.created_at, attempt=earlier_attempts + 1, not_before=replace_at
