@@ -169,7 +169,8 @@ class Scans:
         config: the program list that the agent uses now.
         node_text: the last text of the Node's list, also if it was refused.
         list_is_new: whether no whole scan has begun with `config`.
-        loan_id: the Node's `loan_id` at the last full scan; None if `is_armed` has been false since.
+        loan_id: the Node's `loan_id` at the last full scan; None if `request_would_end_pods` has been false
+            since.
         result: what the last scan contributes to a heartbeat; None if there is no valid scan.
         finished_at: when that scan has ended.
         due_at: when the next regular scan begins.
@@ -349,7 +350,7 @@ class AgentState:
         return self.stop.announced_at is not None
 
     @property
-    def is_armed(self) -> bool:
+    def request_would_end_pods(self) -> bool:
         """Whether a new reclaim request would end pods, judging by the last read of the Node."""
         node = self.node
         return node is not None and not node.requested and not node.is_idle

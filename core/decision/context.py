@@ -27,13 +27,13 @@ class ReconcileContext(ABC):
         node: the Node of the machine.
         joined: the same Node as `node`, or a Node that can already have pods and reclaim requests before the
             machine is Active.
-        spot: the new `status.spotSchedule`.
+        schedule_status: the new `status.spotSchedule`.
         request: any reclaim request on the Node. `facts.requested` is set only if it starts a reclaim now.
         paused_by: what pauses this machine, for a message; None if nothing does.
         adoptions: corrections of the owner references of our objects.
     """
 
-    is_reset: ClassVar[bool]
+    resets_host_after_loan: ClassVar[bool]
     """Whether the host is reset after each loan. If not, only the kubelet stops a pod's containers."""
 
     obs: Observation
@@ -42,7 +42,7 @@ class ReconcileContext(ABC):
     machine: MachineView
     status: ScheduledMachineStatus
     verdict: Verdict
-    spot: SpotScheduleStatus
+    schedule_status: SpotScheduleStatus
     facts: targets.Facts
     target: targets.Target
     node: Known[NodeView]
@@ -71,7 +71,7 @@ class ReconcileContext(ABC):
 
     @property
     @abstractmethod
-    def keeps_host(self) -> bool:
+    def loan_goes_on(self) -> bool:
         """Whether the host is lent, and the final step that gives it back has not been taken.
 
         That step is the deletion of the Machine, or the patch that ends the loan of a plain Node.
@@ -79,20 +79,20 @@ class ReconcileContext(ABC):
 
     @property
     def may_keep_host(self) -> bool:
-        """Whether `keeps_host` is true, or may be true because an object could not be read.
+        """Whether `loan_goes_on` is true, or may be true because an object could not be read.
 
-        This default is `keeps_host`. The subclass for Cluster API adds the case of an unreadable Machine.
+        This default is `loan_goes_on`. The subclass for Cluster API adds the case of an unreadable Machine.
         """
-        return self.keeps_host
+        return self.loan_goes_on
 
     @property
     def has_host(self) -> bool:
         """Whether the host is lent, or still being given back. If that is unknown, status decides.
 
-        A plain Node is back as soon as `keeps_host` is false. The subclass for Cluster API overrides this,
+        A plain Node is back as soon as `loan_goes_on` is false. The subclass for Cluster API overrides this,
         because its host is back only when the deleted Machine and the infrastructure object are gone.
         """
-        return self.keeps_host
+        return self.loan_goes_on
 
     @property
     @abstractmethod

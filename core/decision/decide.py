@@ -268,7 +268,7 @@ def _next_wake(
         *other_times,
         *next_evictions,
         verdicts.overdue_at(context.verdict),
-        verdicts.steady_at(context.spot, context.policy.unsteady_window),
+        verdicts.steady_at(context.schedule_status, context.policy.unsteady_window),
         hold_until(context.machine) if context.status.reclaim is not None else None,
         override.until if isinstance(override, Override) else None,
         host.kept_until,

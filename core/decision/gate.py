@@ -67,7 +67,7 @@ def _no_access(context: ReconcileContext) -> Obstacle | None:
     if fault is None:
         return None
     machine = context.machine
-    is_plain_node = not context.is_reset  # only a host of Cluster API is reset after each loan
+    is_plain_node = not context.resets_host_after_loan  # only a host of Cluster API is reset after each loan
     has_taints = machine.spec is not None and bool(machine.spec.node_taints)
     if is_plain_node or machine.intent.reclaim_enabled or has_taints:
         return Obstacle(fault.reason, messages.no_access(fault.why), if_stalled=messages.RUN_DOCTOR)
@@ -85,7 +85,7 @@ def _answer_expired(context: ReconcileContext) -> Obstacle | None:
         return None
     if not is_punctual(context.machine.intent.schedule):
         return None
-    text = messages.answer_expired(context.spot.held_from, end)
+    text = messages.answer_expired(context.schedule_status.held_from, end)
     return Obstacle(reasons.PROVIDER_STALE, text, if_stalled=messages.RUN_DOCTOR)
 
 

@@ -110,7 +110,7 @@ class Gateway(Operations):
             "bound": bound,
             "server": self.server,
             "answered": self._on_response,
-            "on_response": self._on_data,
+            "on_data": self._on_data,
         }
         self.gate = UrgentGate()
         reserved = InFlight(RESERVED, slow_after)

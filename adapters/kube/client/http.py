@@ -128,7 +128,7 @@ class Transport:
         bound: the size limit of one response, in bytes.
         server: the server's name in messages.
         answered: called after each request with its verb and the HTTP code, or 0 without a response.
-        on_response: called whenever the server sends something.
+        on_data: called whenever the server sends something.
         wait_for_turn: awaited before each request, but not before a watch.
         fence: called immediately before each write. A write is cancelled when the fence no longer allows
             it. Else it could wait in a queue here and be applied while another process leads.
@@ -140,7 +140,7 @@ class Transport:
     _bound: int
     _server: str
     _answered: Answered = uncounted
-    _on_response: Callable[[], None] = lambda: None
+    _on_data: Callable[[], None] = lambda: None
     _wait_for_turn: Callable[[], Awaitable[None]] = no_wait
     _fence: Fence = unfenced
     urgent: bool = False
@@ -250,7 +250,7 @@ class Transport:
                 opened()
                 splitter = frames.Frames(min(self._bound, frames.FRAME_BYTES))
                 async for chunk in response.content.iter_any():
-                    self._on_response()
+                    self._on_data()
                     yield splitter.feed(chunk)
         except _TRANSPORT_ERRORS as error:
             self._answered(request.verb, 0)  # the metrics count a failed connection as HTTP code 0
@@ -258,7 +258,7 @@ class Transport:
 
     def _record_response(self, request: ApiRequest, response: aiohttp.ClientResponse) -> None:
         """Record that the server has responded, and report the verb and HTTP code for metrics."""
-        self._on_response()
+        self._on_data()
         self._answered(request.verb, response.status)
 
     async def _open_response(

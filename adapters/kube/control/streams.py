@@ -188,7 +188,7 @@ def _host_lookup_keys(dependent: Known[DependentView]) -> Iterable[str]:
     return (view.host,) if view is not None and view.host else ()
 
 
-def plain_stream(machine: MachineView) -> WatchSpec[Known[DependentView]] | None:
+def unlabelled_stream(machine: MachineView) -> WatchSpec[Known[DependentView]] | None:
     """Return the stream of infrastructure objects without our label; None for a kind without addresses.
 
     5-Spot did not create these objects, but one of them may use the machine's host.
@@ -216,7 +216,7 @@ def streams_of(machine: MachineView) -> frozenset[WatchSpec[Any]]:
         provider_stream(machine),
         dependent_stream(machine, Role.BOOTSTRAP),
         dependent_stream(machine, Role.INFRASTRUCTURE),
-        plain_stream(machine),
+        unlabelled_stream(machine),
     )
 
 

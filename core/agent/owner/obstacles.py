@@ -8,7 +8,7 @@ import attrs
 
 from fivespot.core.agent.node import NodeState
 from fivespot.core.agent.owner.presence import needed_absence
-from fivespot.core.agent.owner.sessions import Session, sign_at
+from fivespot.core.agent.owner.sessions import Session, sign_of_use
 from fivespot.core.agent.owner.sleep import NEEDED_BECAUSE, Sleep, lock_end
 from fivespot.core.protocol.features import AWAY_FOR, KEEP_AWAKE, WAKE_UP
 from fivespot.core.protocol.request import RequestCause
@@ -117,8 +117,8 @@ def session_count(sessions: Sequence[Session]) -> str:
     A desktop counts as locked while a greeter has its screen.
     """
     desktops = [session for session in sessions if session.is_desktop and not session.has_ended]
-    # `sign_at` returns why a person may be using a session, and None if the session is not in use.
-    locked = sum(sign_at(session, sessions) is None for session in desktops)
+    # `sign_of_use` returns why a person may be using a session, and None if the session is not in use.
+    locked = sum(sign_of_use(session, sessions) is None for session in desktops)
     return f"{counted(len(desktops), 'desktop session')}, {locked} locked"
 
 
@@ -167,7 +167,7 @@ def _session_warnings(desk: Desk) -> Iterator[str]:
         if process in desk.programs and helper not in desk.programs
     ]
     for session in desk.sessions:
-        may_be_in_use = sign_at(session, desk.sessions) is not None
+        may_be_in_use = sign_of_use(session, desk.sessions) is not None
         desktop = f"the desktop of uid {session.uid}"
         times = desk.gnome.get(session.uid)
         if may_be_in_use and session.is_console:

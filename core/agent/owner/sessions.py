@@ -129,7 +129,7 @@ def _has_lost_seat(session: Session, sessions: Iterable[Session]) -> bool:
     return session.is_local and not session.active and any(other.active for other in on_same_seat)
 
 
-def sign_at(session: Session, sessions: Iterable[Session]) -> Sign | None:
+def sign_of_use(session: Session, sessions: Iterable[Session]) -> Sign | None:
     """Return why a person may be using this session; None if it is not in use.
 
     An unlocked session is in use, unless it is local and another session is active on its seat. The active
@@ -147,7 +147,7 @@ def sign_at(session: Session, sessions: Iterable[Session]) -> Sign | None:
 
 def sign_of(sessions: Collection[Session]) -> Sign | None:
     """Return why a person may be using the host; None if no session is in use."""
-    signs = {sign_at(session, sessions) for session in sessions}
+    signs = {sign_of_use(session, sessions) for session in sessions}
     return next((sign for sign in Sign if sign in signs), None)
 
 

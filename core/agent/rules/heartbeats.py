@@ -95,7 +95,7 @@ def _may_write(state: AgentState, node: NodeState, clocks: Clocks) -> bool:
         # Do not wait for `requests.waiting` to empty: a build may start matching programs all the time, and
         # the heartbeat's report on the owner accounts for these matches.
         return node.is_asked(clocks.now)
-    return state.is_armed and not state.requests.waiting
+    return state.request_would_end_pods and not state.requests.waiting
 
 
 def _heartbeat_announcing_stop(state: AgentState, node: NodeState) -> Heartbeat | None:

@@ -34,7 +34,7 @@ def on_unlocked(state: AgentState, event: Unlocked, clocks: Clocks) -> StepResul
 
 def on_host_checked(state: AgentState, _event: HostChecked, clocks: Clocks) -> StepResult:
     """Request the host if pods may run and a trigger shows the owner, such as an unlocked desktop."""
-    if state.is_armed and not state.requests.waiting:
+    if state.request_would_end_pods and not state.requests.waiting:
         for trigger in trigger_states(state).values():
             if trigger.lasting_reason:
                 return StepResult(_with_match(state, trigger.lasting_reason, clocks))
@@ -75,10 +75,10 @@ def on_node_read(state: AgentState, event: NodeRead, clocks: Clocks) -> StepResu
 def expects_request(state: AgentState) -> bool:
     """Whether a matching program may lead to a reclaim request now.
 
-    That is so if a request would end pods (`is_armed`), or if the Node is still unknown. Otherwise the
-    watcher reports the program again at its next scan.
+    That is so if a request would end pods (`request_would_end_pods`), or if the Node is still unknown.
+    Otherwise the watcher reports the program again at its next scan.
     """
-    return state.is_armed or _last_known_loan_id(state) is None
+    return state.request_would_end_pods or _last_known_loan_id(state) is None
 
 
 def due_request(state: AgentState, clocks: Clocks) -> Match | None:

@@ -65,8 +65,7 @@ def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepRes
 
     A valid list is stored, so that the agent has it after a boot without a network.
     """
-    request_would_end_pods = state.is_armed
-    if not request_would_end_pods:
+    if not state.request_would_end_pods:
         state = _without_scanned_loan(state)
     if state.settings.list_file or state.node is None:
         return StepResult(state)
@@ -161,7 +160,7 @@ def _reclaimable_loan_id(state: AgentState) -> str | None:
     A change of this id shows that a loan has begun, which needs a new scan of all processes.
     """
     node = state.node
-    return node.loan_id if node is not None and state.is_armed else None
+    return node.loan_id if node is not None and state.request_would_end_pods else None
 
 
 def _without_scanned_loan(state: AgentState) -> AgentState:

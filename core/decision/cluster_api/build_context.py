@@ -55,7 +55,9 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
     begun = _has_unrecorded_objects(status, capi_view, value_of(bootstrap), value_of(infrastructure))
     # A Machine that could not be read may exist, and must not be removed.
     may_exist = isinstance(capi, Unknown) or (capi_view is not None and not capi_view.metadata.deleting)
-    verdict, spot, facts = targets.facts_of(obs, now, policy, accepted_request, begun=begun, lent=may_exist)
+    verdict, schedule_status, facts = targets.facts_of(
+        obs, now, policy, accepted_request, begun=begun, lent=may_exist
+    )
     target = targets.target_of(facts)
     bootstrap = _absent_if_unserved(bootstrap, status.bootstrap_ref, capi, up=target.up)
     infrastructure = _absent_if_unserved(infrastructure, status.infrastructure_ref, capi, up=target.up)
@@ -68,7 +70,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> CapiContext:
         machine=machine,
         status=status,
         verdict=verdict,
-        spot=spot,
+        schedule_status=schedule_status,
         facts=facts,
         target=target,
         capi=capi,

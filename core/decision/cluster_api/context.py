@@ -29,7 +29,7 @@ class CapiContext(ReconcileContext):
         spec_check, check_at: the new `status.specCheck`, and when the spec needs a dry run.
     """
 
-    is_reset: ClassVar[bool] = True
+    resets_host_after_loan: ClassVar[bool] = True
 
     capi: Known[CapiMachineView]
     bootstrap: Known[DependentView]
@@ -81,14 +81,14 @@ class CapiContext(ReconcileContext):
         return was_read_live and gone(self.capi) and not belongs_to_user
 
     @property
-    def keeps_host(self) -> bool:
+    def loan_goes_on(self) -> bool:
         """Whether our Machine exists, and is not being deleted."""
         return self.running is not None
 
     @property
     def may_keep_host(self) -> bool:
-        """Whether `keeps_host` is true, or may be true because the Machine could not be read."""
-        return self.keeps_host or isinstance(self.capi, Unknown)
+        """Whether `loan_goes_on` is true, or may be true because the Machine could not be read."""
+        return self.loan_goes_on or isinstance(self.capi, Unknown)
 
     @property
     def has_host(self) -> bool:

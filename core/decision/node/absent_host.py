@@ -66,7 +66,7 @@ def _deletion_times(
     before Kubernetes' own deletion.
     """
     spec = context.machine.spec
-    if announces_stop(node) and context.keeps_host and spec is not None and spec.has_agent:
+    if announces_stop(node) and context.loan_goes_on and spec is not None and spec.has_agent:
         return PodEndCause.HOST_STOPS, [
             (pod, later(at, context.obs.clock_set_by)) for pod, at in stop_times(context)
         ]

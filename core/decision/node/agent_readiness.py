@@ -120,7 +120,7 @@ def _is_unwatched(context: ReconcileContext) -> bool:
     return (
         spec is not None
         and spec.has_agent
-        and context.keeps_host
+        and context.loan_goes_on
         and node is not None
         and (watches_nothing(node) or announces_stop(node))
     )
@@ -156,7 +156,7 @@ def _by_heartbeat(
     beat = keys.HEARTBEAT.on(node)
     starting = ConditionState("Unknown", reasons.AGENT_STARTING, messages.agent_starting(node.name, spec))
     if beat is None:
-        text = messages.agent_not_seen(node.name, spec, lent=context.keeps_host)
+        text = messages.agent_not_seen(node.name, spec, lent=context.loan_goes_on)
         problem = ConditionState("Unknown", reasons.AGENT_NOT_SEEN, text)
         return _starting_or_problem(context, stored, starting, problem)
     # A heartbeat that was on the Node before this controller started may have any age.
@@ -167,7 +167,7 @@ def _by_heartbeat(
     has_timed_out = silent_at is not None and context.now >= silent_at
     is_still_silent = not renewed and stored_reason == reasons.AGENT_SILENT
     if has_timed_out or is_still_silent:
-        text = messages.agent_silent(node.name, spec, lent=context.keeps_host)
+        text = messages.agent_silent(node.name, spec, lent=context.loan_goes_on)
         return Readiness(ConditionState("False", reasons.AGENT_SILENT, text))
     if beat.host_stops:
         return Readiness(
@@ -180,7 +180,7 @@ def _by_heartbeat(
     if failure := _feature_failure(node, spec, beat):
         return Readiness(failure, silent_at)
     check_at = silent_at
-    if beat.answer is OwnerReport.LOCK_UNREPORTED and not context.keeps_host:
+    if beat.answer is OwnerReport.LOCK_UNREPORTED and not context.loan_goes_on:
         warn_at = _lock_overdue_at(context, stored)
         if warn_at <= context.now:
             text = messages.lock_not_reported(node.name)

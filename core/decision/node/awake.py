@@ -24,7 +24,7 @@ def awake_upkeep(context: ReconcileContext) -> tuple[tuple[SetLabels, ...], tupl
     node = context.joined
     spec = context.machine.spec
     now = context.now
-    if node is None or spec is None or not context.keeps_host or context.paused_by is not None:
+    if node is None or spec is None or not context.loan_goes_on or context.paused_by is not None:
         return (), ()
     if context.target.manner is Manner.NOW:
         return (), ()  # an urgent removal must not wait for a write of this label

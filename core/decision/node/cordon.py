@@ -45,7 +45,10 @@ def lifted_cordon_events(context: ReconcileContext, node: NodeView) -> tuple[Eve
         and context.removal_time >= removal.drain_deadline
     )
     lifts_cordon = (
-        drain_timed_out and context.keeps_host and context.paused_by is None and cordoned_by_us(context, node)
+        drain_timed_out
+        and context.loan_goes_on
+        and context.paused_by is None
+        and cordoned_by_us(context, node)
     )
     return (cordon_lifted(context, node),) if lifts_cordon else ()
 

@@ -38,7 +38,7 @@ def _with_deadlines(context: ReconcileContext, shutdown: Shutdown) -> Shutdown:
         unstarted = attrs.evolve(
             shutdown, started_at=None, drain_deadline=None, deadline=None, drained_at=None
         )
-        return unstarted if context.keeps_host else shutdown
+        return unstarted if context.loan_goes_on else shutdown
     needs_slot = shutdown.manner is Manner.GRACEFUL and context.target.decider not in _NEVER_WAITS
     if shutdown.started_at is None and needs_slot and context.obs.slot is Slot.WAITING:
         return shutdown

@@ -71,7 +71,7 @@ def memory_condition(context: ReconcileContext) -> ConditionState | None:
     if _is_memory_short(context):
         return ConditionState("False", reasons.MEMORY_SHORT, messages.memory_short(node.name))
     has_pressure_taint = any(taint.key == MEMORY_PRESSURE for taint in node.taints)
-    is_lent = context.keeps_host
+    is_lent = context.loan_goes_on
     if has_pressure_taint and is_lent and _heartbeat(node).owner_first:
         return ConditionState("False", reasons.MEMORY_SHORT, messages.memory_pressure(node.name))
     return None
@@ -91,7 +91,7 @@ def _trusts_agent_reports(context: ReconcileContext) -> bool:
 
     A silent agent would never withdraw a report.
     """
-    is_lent = context.keeps_host
+    is_lent = context.loan_goes_on
     agent_ready = agent_readiness(context).condition if is_lent else None
     # During a reclaim there is no condition AgentReady. No report is needed then: the reclaim ends all pods.
     return agent_ready is not None and agent_ready.reason != reasons.AGENT_SILENT

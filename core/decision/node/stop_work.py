@@ -48,7 +48,7 @@ def pod_deletions(context: ReconcileContext, node: NodeView) -> list[DeletePod]:
     only the kubelet ends containers. So there a deleted pod stays until the kubelet confirms its end, and a
     pod that keeps coming back gets only the short back-off of `stop_times`.
     """
-    if context.is_reset:
+    if context.resets_host_after_loan:
         deletions = forced_deletions(node, context.pods, context.obs.returning, context.removal_time)
     else:
         due = [pod for pod, at in stop_times(context) if at <= context.removal_time]

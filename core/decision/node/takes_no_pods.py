@@ -55,7 +55,7 @@ def _pressure_on(context: ReconcileContext, node: NodeView) -> tuple[ConditionSt
 
     The taint network-unavailable counts only once the network plugin has had its time to start.
     """
-    should_take_pods = node.ready and context.target.up and context.keeps_host
+    should_take_pods = node.ready and context.target.up and context.loan_goes_on
     if not should_take_pods:
         return None, None
     wake_at = None

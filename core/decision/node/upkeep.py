@@ -58,7 +58,7 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     if any(map(_ends_loan, planned)):
         return plan
     awake_actions, wakes = awake_upkeep(context)
-    if context.keeps_host and context.is_due_back_now:
+    if context.loan_goes_on and context.is_due_back_now:
         # The owner waits for the host, so only the sleep lock is kept up to date.
         return _with_actions(plan, awake_actions, wakes)
     recorded = applied_taints(node.annotations)
@@ -74,7 +74,7 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
     else:
         actions = _node_patches(context, node, taints, labelling, closes=plan.closes)
     events = plan.events
-    if context.keeps_host:
+    if context.loan_goes_on:
         events += notice_events(context, notice, node, recorded)
     if not plan.closes:
         events += lifted_cordon_events(context, node)
@@ -99,7 +99,7 @@ def _node_patches(
     """Return the next actions of the upkeep of a Node that is not paused, in their order."""
     # Taints first, and also before the Node is Ready: the scheduler must never find it without them.
     actions: list[Action] = list(_set_taints(node, taints))
-    if not actions and context.keeps_host and not closes:
+    if not actions and context.loan_goes_on and not closes:
         actions.extend(uncordon(context, node))
     actions.extend(labelling)
     actions.extend(set_up_agent(context, node))
@@ -142,7 +142,7 @@ def _label_actions(
 
     While the Node `closes`, return neither: the removal itself deletes the labels that count the hours left.
     """
-    if not context.keeps_host:
+    if not context.loan_goes_on:
         return withdraw_labels(node), ()
     return ((), ()) if closes else label_upkeep(context, node, notice)
 

@@ -29,7 +29,7 @@ def follow_provider(context: ReconcileContext, hold: Reclaim) -> Reclaim:
     active = context.verdict.active
     if active is False:
         return attrs.evolve(hold, inactive_since=inactive_since or _estimate_inactive_since(context, hold))
-    is_stale_after_edit = active is None and context.spot.resolved
+    is_stale_after_edit = active is None and context.schedule_status.resolved
     if inactive_since is None or is_stale_after_edit:
         return hold
     # The provider was inactive, and is now active or unreadable. Either ends the known inactive time.
@@ -45,10 +45,10 @@ def _estimate_inactive_since(context: ReconcileContext, hold: Reclaim) -> dateti
     That is the time which the provider reports, else the time at which the controller saw the change, else
     now. The inactive hour that `rejoin: NextWindow` requires counts from it.
     """
-    spot = context.spot
-    # While the answer flaps, `spot` does not follow each change.
-    is_flapping = spot.ignored_answer is not None
-    seen = None if is_flapping else spot.last_transition_time
+    schedule_status = context.schedule_status
+    # While the answer flaps, `schedule_status` does not follow each change.
+    is_flapping = schedule_status.ignored_answer is not None
+    seen = None if is_flapping else schedule_status.last_transition_time
     return _provider_transition_after(context, hold.observed_at or context.now) or seen or context.now
 
 

@@ -13,7 +13,7 @@ from fivespot.core.decision.plain_node.consent import refusal
 from fivespot.core.decision.plain_node.context import PlainContext
 from fivespot.core.decision.plain_node.owner import owner_facts
 from fivespot.core.decision.plain_node.question import without_owner_wait_if_expired
-from fivespot.core.decision.plain_node.steps import has_taint, is_closed
+from fivespot.core.decision.plain_node.steps import has_closed_taint, is_closed
 from fivespot.core.decision.policy import Policy
 from fivespot.core.decision.reclaim import request as reclaims
 from fivespot.core.decision.want import target as targets
@@ -46,7 +46,7 @@ def needs_pods(machine: MachineView, node: NodeView) -> bool:
     unreachable. It is never so for a Node that the machine may not touch.
     """
     is_closed_or_closing = (
-        has_taint(node)
+        has_closed_taint(node)
         or _is_back_with_owner(machine, node)
         or machine.status.shutdown is not None
         or owner_waits(machine, node)
@@ -61,7 +61,7 @@ def is_idle(machine: MachineView, node: NodeView) -> bool:
     That is so on a closed Node. A Node that is about to open counts as idle, too, which saves a list request.
     """
     # A Node that is being drained has a cordon, too. One that is about to open has only our taint.
-    opening = has_taint(node) and not node.unschedulable
+    opening = has_closed_taint(node) and not node.unschedulable
     return machine.status.shutdown is None and (opening or _is_back_with_owner(machine, node))
 
 
@@ -79,14 +79,14 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
     # On a closed Node, the owner has the host. So a request starts no hold, and only ends pods.
     request = reclaims.request_on(node) if lent_since is not None else None
     requested = request if reclaims.accepts_request(machine) else None
-    untainted = node is not None and not has_taint(node)
+    untainted = node is not None and not has_closed_taint(node)
     opened_by_us = untainted and node is not None and keys.LENT_SINCE.on(node) is not None
     is_unrecorded_loan = opened_by_us and may_lack_record(status)
     open_by_status = is_lent(status) and lent_since is not None and (node is None or untainted)
     # If the provider has never answered, the Node stays open only if `lent` is true.
     lent = opened_by_us or open_by_status
     host = owner_facts(obs, node, lent_since, now, policy)
-    verdict, spot, facts = targets.facts_of(
+    verdict, schedule_status, facts = targets.facts_of(
         obs, now, policy, requested, begun=is_unrecorded_loan, lent=lent, host=host
     )
     if lent_since is None:
@@ -102,7 +102,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
         machine=machine,
         status=status,
         verdict=verdict,
-        spot=spot,
+        schedule_status=schedule_status,
         facts=facts,
         target=target,
         node=Absent() if node is None and isinstance(obs.node, Present) else obs.node,
@@ -110,7 +110,7 @@ def context_of(obs: Observation, now: datetime, policy: Policy) -> PlainContext:
         request=request,
         paused_by=PAUSED_ITSELF if PAUSED in machine.metadata.annotations else None,
         lent_since=lent_since,
-        stripped=has_lost_our_taint,
+        taint_was_removed=has_lost_our_taint,
     )
 
 

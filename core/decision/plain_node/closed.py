@@ -23,8 +23,7 @@ def keep_closed(context: PlainContext, node: NodeView, state: Existence, reason:
     urgent = pods.must_end_now(context, node)
     unwanted = pods.unwanted(context)
     may_act = urgent or context.paused_by is None
-    taint_was_removed = context.stripped
-    taint_has_failed = taint_was_removed or any(not pod.deleting for pod in unwanted)
+    taint_has_failed = context.taint_was_removed or any(not pod.deleting for pod in unwanted)
     plan = keep(context, node, state, reason, message, close=taint_has_failed and may_act)
     pod_endings, wakes = pods.next_pod_endings(context, node, urgent=urgent) if may_act else ((), ())
     if is_asked(node, context.now) and (renewal := wake_renewal(context, node)) is not None:

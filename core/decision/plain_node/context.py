@@ -15,16 +15,16 @@ class PlainContext(ReconcileContext):
 
     Attributes:
         lent_since: the beginning of the loan; as in status if the Node cannot be read.
-        stripped: whether another program has removed our taint, during a drain or after it.
+        taint_was_removed: whether another program has removed our taint, during a drain or after it.
     """
 
-    is_reset: ClassVar[bool] = False
+    resets_host_after_loan: ClassVar[bool] = False
 
     lent_since: datetime | None
-    stripped: bool
+    taint_was_removed: bool
 
     @property
-    def keeps_host(self) -> bool:
+    def loan_goes_on(self) -> bool:
         """Whether the Node is open, about to open, or being drained."""
         return self.lent_since is not None
 
@@ -40,6 +40,6 @@ class PlainContext(ReconcileContext):
         Also None if the Node is lent: a person has opened it since the reclaim, which ends the hold.
         """
         node = self.joined
-        if node is None or self.keeps_host:
+        if node is None or self.loan_goes_on:
             return None
         return node.annotations.get(RECLAIM_HOLD)

@@ -36,7 +36,7 @@ def plan_for(context: PlainContext) -> Plan:
         plan = _report_unreadable_node(context, context.node)
     elif node is None:
         plan = _report_missing_or_refused_node(context)
-    elif context.keeps_host:
+    elif context.loan_goes_on:
         plan = keep_lent(context, node) if context.target.up else plan_closing(context, node)
     elif context.target.up:
         plan = begin_loan(context, node)
@@ -60,14 +60,14 @@ def tends_node(context: PlainContext) -> bool:
 
 def node_to_stop(context: PlainContext) -> NodeView | None:
     """Return the Node whose pods must be stopped at once; None if there is none, or if it is closed."""
-    return context.joined if context.is_due_back_now and context.keeps_host else None
+    return context.joined if context.is_due_back_now and context.loan_goes_on else None
 
 
 def _with_taints_of_others(context: PlainContext, plan: Plan) -> Plan:
     """Add NodeUndisturbed to a plan if our taint was removed, or a Ready Node has `out-of-service`."""
     if (node := context.joined) is None:
         return plan
-    if context.stripped:
+    if context.taint_was_removed:
         disturbed = ConditionState("False", reasons.CLOSED_TAINT_REMOVED, messages.taint_removed(node.name))
     elif is_out_of_service(node):
         disturbed = ConditionState("False", reasons.NODE_OUT_OF_SERVICE, messages.out_of_service(node.name))
@@ -119,7 +119,7 @@ def _report_only(context: PlainContext, state: Existence | None, reason: str, me
     None keeps the stored one.
     """
     status = context.status
-    lent = context.keeps_host
+    lent = context.loan_goes_on
     return Plan(
         state=state,
         reason=reason,
@@ -151,7 +151,7 @@ def _report_unreadable_node(context: PlainContext, unknown: Unknown) -> Plan:
         plan,
         groups=groups_of(drop_finalizer(context) if untouched else None),
         machine_ready=ConditionState("Unknown", unknown.reason, unknown.why),
-        remedy=messages.close_by_hand(name) if context.keeps_host and not context.target.up else "",
+        remedy=messages.close_by_hand(name) if context.loan_goes_on and not context.target.up else "",
         if_stalled=shared.RUN_DOCTOR,
     )
 
@@ -170,14 +170,14 @@ def _report_missing_or_refused_node(context: PlainContext) -> Plan:
     is_switched_off = not context.may_join and not meta.deleting  # disabled, or by its kill switch
     if node is None and is_switched_off:
         plan = _report_only(context, Existence.GONE, *why_not_lent(context))
-    elif context.keeps_host and meta.deleting:
+    elif context.loan_goes_on and meta.deleting:
         text = messages.left_open(context.machine.intent.node_name)
         plan = _report_only(context, Existence.FAILING, reasons.NODE_LEFT_OPEN, text)
     else:
-        still_open = messages.STILL_OPEN if context.keeps_host else ""
+        still_open = messages.STILL_OPEN if context.loan_goes_on else ""
         plan = _report_only(context, Existence.FAILING, reason, still_open + message)
     plan = attrs.evolve(plan, groups=groups_of(drop_finalizer(context)), nothing_exists=True)
-    return plan if context.keeps_host else _with_hold(context, plan)
+    return plan if context.loan_goes_on else _with_hold(context, plan)
 
 
 def _clean_up_for_deletion(context: PlainContext, node: NodeView) -> Plan:
@@ -228,7 +228,7 @@ def _with_deletion_limited(context: PlainContext, plan: Plan) -> Plan:
         return attrs.evolve(plan, wakes=(*plan.wakes, times_out_at))
     # Keep the finalizer while the Node may be open: no machine would be left to close it, or to answer a
     # reclaim request.
-    if context.policy.force_finalizer_on_timeout and not context.keeps_host:
+    if context.policy.force_finalizer_on_timeout and not context.loan_goes_on:
         return attrs.evolve(plan, groups=(finalizer_removal, *plan.groups))
     is_about_to_finish = finalizer_removal in plan.groups and context.obs.failure is None
     if is_about_to_finish:

@@ -57,7 +57,7 @@ def begin_loan(context: PlainContext, node: NodeView) -> Plan:
 
 def keep_lent(context: PlainContext, node: NodeView) -> Plan:
     """Return the plan for a wanted Node that is lent: about to open, open, or still in a drain."""
-    plan = _open_when_ready(context, node) if steps.has_taint(node) else _keep_open(context, node)
+    plan = _open_when_ready(context, node) if steps.has_closed_taint(node) else _keep_open(context, node)
     return attrs.evolve(plan, node_ref=node_reference(context, node))
 
 

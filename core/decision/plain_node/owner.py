@@ -29,7 +29,7 @@ from fivespot.core.decision.node.lease import next_check_of
 from fivespot.core.decision.observation import MachineView, NodeView, Observation
 from fivespot.core.decision.owner import messages
 from fivespot.core.decision.owner.host import SILENT, HostReport, last_report
-from fivespot.core.decision.plain_node.steps import has_taint
+from fivespot.core.decision.plain_node.steps import has_closed_taint
 from fivespot.core.decision.policy import Policy
 from fivespot.core.instant import later
 from fivespot.core.protocol import keys
@@ -70,8 +70,8 @@ def _waits_while_closed(inputs: _RuleInputs) -> bool:
         return False
     if names.PAUSED in inputs.obs.machine.metadata.annotations and not is_asked(inputs.node, inputs.now):
         return False
-    has_closed_taint = has_taint(inputs.node)
-    return not (inputs.away and has_closed_taint)
+    is_closed = has_closed_taint(inputs.node)
+    return not (inputs.away and is_closed)
 
 
 def _cancels_opening(inputs: _RuleInputs) -> bool:
@@ -193,7 +193,7 @@ def _state_of(machine: MachineView, node: NodeView, lent_since: datetime | None)
     """
     if lent_since is None:
         return _State.CLOSED
-    tainted = has_taint(node)
+    tainted = has_closed_taint(node)
     # Two of these three signs prove a drain. The third may not be written yet, or may be removed already.
     signs_of_drain = (machine.status.shutdown is not None, tainted, names.CORDONED_BY in node.annotations)
     if sum(signs_of_drain) > 1:

@@ -58,12 +58,12 @@ def _request_applies(context: PlainContext, node: NodeView) -> bool:
     """Whether the Node has a reclaim request that applies to its present pods.
 
     A request that is older than all of these pods is stale. Its age does not matter if it has no time, if
-    another program has removed our taint (`stripped`), or if `has-pods` has invited a request.
+    another program has removed our taint (`taint_was_removed`), or if `has-pods` has invited a request.
     """
     if not context.machine.intent.reclaim_enabled or request_on(node) is None:
         return False
     requested_at = node.requested_at
-    if context.stripped or _invites_requests(node) or requested_at is None:
+    if context.taint_was_removed or _invites_requests(node) or requested_at is None:
         return True
     return any(pod.arrived_at is None or pod.arrived_at <= requested_at for pod in unwanted(context))
 

@@ -72,7 +72,7 @@ def _is_heartbeat_outdated(
     if step is NodeStep.RETURN:
         # The loan ends. With `awayFor`, a reply from this loan must not begin the next one.
         return ask_changes or away_for is not None
-    if not context.keeps_host:
+    if not context.loan_goes_on:
         return ask_changes
     # A lent Node keeps its heartbeat, unless an old reply "away" could cancel a drain for the owner.
     may_cancel_drain = beat.is_away and context.target.decider is Decider.OWNER

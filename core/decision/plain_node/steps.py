@@ -34,7 +34,7 @@ Kubernetes reads only the key.
 """
 
 
-def has_taint(node: NodeView) -> bool:
+def has_closed_taint(node: NodeView) -> bool:
     """Whether the Node has our taint `closed`. It is ours also if the kubelet has registered with it."""
     return any(map(_is_our_taint, node.taints))
 
@@ -63,7 +63,7 @@ def annotate_pods(context: PlainContext, node: NodeView) -> tuple[ChangeNode, ..
     That annotation tells the agent, and so the owner, whether borrowers' pods are left. It has to stay
     current while the machine is paused, so the controller sends this patch then. There is none during a loan.
     """
-    if context.keeps_host or names.CLAIMED_BY not in node.annotations:
+    if context.loan_goes_on or names.CLAIMED_BY not in node.annotations:
         return ()
     change = ChangeNode(
         step=NodeStep.CLAIM,
@@ -143,7 +143,7 @@ def _is_our_taint(taint: FoundTaint) -> bool:
 
 def _with_taint(node: NodeView) -> tuple[FoundTaint, ...]:
     """Return the Node's taints with our taint `closed` among them, for a patch that closes the Node."""
-    return node.taints if has_taint(node) else (*node.taints, TAINT)
+    return node.taints if has_closed_taint(node) else (*node.taints, TAINT)
 
 
 def _without_taint(node: NodeView) -> tuple[FoundTaint, ...]:
@@ -160,7 +160,7 @@ def _cordon_change(context: PlainContext, node: NodeView, step: NodeStep) -> boo
     if step is NodeStep.CLOSE:
         return None if node.unschedulable else True
     # `had_placed`: the drain met a pod whose creator set `nodeName`. Such a program heeds at most a cordon.
-    taint_is_not_enough = context.obs.had_placed or not has_taint(node)
+    taint_is_not_enough = context.obs.had_placed or not has_closed_taint(node)
     cordon_stays = step is NodeStep.CLAIM or (step is NodeStep.RETURN and taint_is_not_enough)
     return False if has_our_cordon(node) and not cordon_stays else None
 
@@ -204,7 +204,7 @@ def _claim_annotations(
     context: PlainContext, node: NodeView, step: NodeStep, *, has_cordon_after: bool
 ) -> _Texts:
     """Return the annotations that say which machine lends the Node since when, and what its agent needs."""
-    is_lent_after = step is NodeStep.LEND or (context.keeps_host and step is not NodeStep.RETURN)
+    is_lent_after = step is NodeStep.LEND or (context.loan_goes_on and step is not NodeStep.RETURN)
     about_owner = owner_annotations(context, node, step)
     about_pods = {} if is_lent_after else pod_annotations(context, node)
     waits_for_owner = not is_lent_after and about_owner[names.WANTED_UNTIL] is not None
@@ -216,5 +216,5 @@ def _claim_annotations(
         names.CLAIMED_BY: context.machine_key,
         names.LENT_SINCE: format_instant(context.lent_since) if context.lent_since is not None else None,
         names.CORDONED_BY: context.machine_key if has_cordon_after else None,
-        names.RECLAIM_HOLD: None if context.keeps_host else copy_for_host(context, reclaim_record(context)),
+        names.RECLAIM_HOLD: None if context.loan_goes_on else copy_for_host(context, reclaim_record(context)),
     }

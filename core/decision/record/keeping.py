@@ -145,7 +145,7 @@ def _seen_now(context: ReconcileContext, state: UseAndReason) -> SeenNow:
     """
     node = value_of(context.node)
     answered_at = context.verdict.last_transition
-    is_same_loan = context.keeps_host and context.loan_began == context.status.last_scheduled_time
+    is_same_loan = context.loan_goes_on and context.loan_began == context.status.last_scheduled_time
     return SeenNow(
         state,
         answered_at=answered_at and answered_at.replace(microsecond=0),

@@ -125,12 +125,14 @@ def _set_condition(
 def _provider_events(context: ReconcileContext) -> tuple[Event, ...]:
     """Return an Event for a provider that has become unsteady or unreadable."""
     stored = context.status.spot_schedule
-    spot = context.spot
-    became_unsteady = spot.ignored_answer is not None and (stored is None or stored.ignored_answer is None)
-    became_unreadable = stored is not None and stored.resolved and not spot.resolved
-    if spot.reason is None or not (became_unsteady or became_unreadable) or not context.may_join:
+    schedule_status = context.schedule_status
+    became_unsteady = schedule_status.ignored_answer is not None and (
+        stored is None or stored.ignored_answer is None
+    )
+    became_unreadable = stored is not None and stored.resolved and not schedule_status.resolved
+    if schedule_status.reason is None or not (became_unsteady or became_unreadable) or not context.may_join:
         return ()
-    return (Event(spot.reason, spot.message or ""),)
+    return (Event(schedule_status.reason, schedule_status.message or ""),)
 
 
 def _override_events(context: ReconcileContext) -> tuple[Event, ...]:
@@ -171,15 +173,17 @@ def _resolved(sources: Sources) -> ConditionState | None:
     one stays while an answer is only briefly stale.
     """
     context = sources.context
-    spot = context.spot  # the new `status.spotSchedule`
-    keeps_stored_answer = spot is context.status.spot_schedule
+    schedule_status = context.schedule_status  # the new `status.spotSchedule`
+    keeps_stored_answer = schedule_status is context.status.spot_schedule
     is_briefly_stale = context.verdict.active is None and keeps_stored_answer
-    if spot.reason is None or is_briefly_stale:
+    if schedule_status.reason is None or is_briefly_stale:
         return None
     overdue = overdue_at(context.verdict)
     if overdue is not None and context.now >= overdue:
-        return ConditionState("True", reasons.PROVIDER_STALE, provider_overdue(spot.message or ""))
-    return ConditionState("True" if spot.resolved else "False", spot.reason, spot.message or "")
+        return ConditionState("True", reasons.PROVIDER_STALE, provider_overdue(schedule_status.message or ""))
+    return ConditionState(
+        "True" if schedule_status.resolved else "False", schedule_status.reason, schedule_status.message or ""
+    )
 
 
 def _machine_ready(sources: Sources) -> ConditionState | None:

@@ -174,8 +174,8 @@ def _expected_end_of_loan(status: ScheduledMachineStatus) -> datetime | None:
     announced_end = status.next_cleanup
     if announced_end is None or decided_by_override(status):
         return None
-    spot = status.spot_schedule
-    active_since = spot.last_transition_time if spot is not None else None
+    schedule_status = status.spot_schedule
+    active_since = schedule_status.last_transition_time if schedule_status is not None else None
     # An end that lies before the provider's last change is an old announcement, which it has not removed.
     if active_since is not None and active_since >= announced_end:
         return None

@@ -99,7 +99,7 @@ def report(context: ReconcileContext, plan: Plan, findings: Findings) -> Report:
         kept_until=context.facts.need.host.kept_until,
         connection_kept=(context.obs.access_lost is not None) if unreachable(conditions) else None,
         return_deadline=due_back.deadline,
-        spot_schedule=context.spot,
+        spot_schedule=context.schedule_status,
         spec_check=findings.spec_check,
         shutdown=plan.shutdown,
         reclaim=plan.reclaim,

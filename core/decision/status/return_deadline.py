@@ -62,7 +62,7 @@ def _by_announcement(context: ReconcileContext) -> Return:
         # Keep this deadline out of status. A stored deadline never moves later, so a removal that begins
         # punctually would not get its full time.
         return Return(late_at=deadline)
-    why = messages.end_not_confirmed(context.spot.held_from)
+    why = messages.end_not_confirmed(context.schedule_status.held_from)
     return Return(deadline=deadline, late_at=deadline, condition=_late_condition(deadline, why))
 
 

@@ -129,7 +129,7 @@ def facts_of(
     reference = obs.machine.intent.schedule
     verdict = verdict_of(obs.provider, reference)
     announced_change = status.next_activation or status.next_cleanup
-    spot = spot_schedule(
+    schedule_status = spot_schedule(
         verdict,
         status.spot_schedule,
         reference,
@@ -139,11 +139,11 @@ def facts_of(
         window=policy.unsteady_window,
     )
     stays_lent = lent and status.shutdown is None and not decided_by_override(status)
-    schedule = effective(verdict, spot, machine_exists=stays_lent)
+    schedule = effective(verdict, schedule_status, machine_exists=stays_lent)
     override = override_of(obs.machine.metadata.annotations)
     need = need_of(obs.machine, host, requested, now)
     facts = Facts(obs=obs, schedule=schedule, requested=requested, override=override, now=now, need=need)
-    return verdict, spot, facts
+    return verdict, schedule_status, facts
 
 
 def _kill_switch_text(facts: Facts) -> str:

@@ -352,14 +352,14 @@ def _unsteady_status(
     )
 
 
-def steady_at(spot: SpotScheduleStatus, window: timedelta) -> datetime | None:
+def steady_at(schedule_status: SpotScheduleStatus, window: timedelta) -> datetime | None:
     """Return when a flapping provider's answer will count again, if it does not change until then.
 
     The machine is requeued at that time. Return None if no answer is being ignored.
     """
-    if spot.ignored_answer is None or not spot.changed_at:
+    if schedule_status.ignored_answer is None or not schedule_status.changed_at:
         return None
-    return later(spot.changed_at[-1], window)
+    return later(schedule_status.changed_at[-1], window)
 
 
 @attrs.define(kw_only=True)
@@ -377,20 +377,22 @@ class Effective:
     text: str
 
 
-def effective(verdict: Verdict, spot: SpotScheduleStatus, *, machine_exists: bool) -> Effective:
-    """Return the provider's answer, else the one held in `spot`, the new `status.spotSchedule`.
+def effective(verdict: Verdict, schedule_status: SpotScheduleStatus, *, machine_exists: bool) -> Effective:
+    """Return the provider's answer, else the one held in `schedule_status`, the new `status.spotSchedule`.
 
     Without either, keep the machine if it exists. A fleet that is restored from a backup has no status, and
     perhaps no provider yet: its machines must keep running.
     """
-    if verdict.active is not None and spot.active is verdict.active:
+    if verdict.active is not None and schedule_status.active is verdict.active:
         return Effective(active=verdict.active, decider=Decider.PROVIDER, text=verdict.message)
     if verdict.active is not None:
         # The answers differ because the provider flaps, so its present answer is ignored.
-        return Effective(active=bool(spot.active), decider=Decider.HELD, text=spot.message or "")
-    text = spot.message or verdict.message
-    if spot.active is not None:
-        # `spot` stays resolved while the answer is stale for less than `STALE_GRACE`.
-        decider = Decider.PROVIDER if spot.resolved else Decider.HELD
-        return Effective(active=spot.active, decider=decider, text=text)
+        return Effective(
+            active=bool(schedule_status.active), decider=Decider.HELD, text=schedule_status.message or ""
+        )
+    text = schedule_status.message or verdict.message
+    if schedule_status.active is not None:
+        # `schedule_status` stays resolved while the answer is stale for less than `STALE_GRACE`.
+        decider = Decider.PROVIDER if schedule_status.resolved else Decider.HELD
+        return Effective(active=schedule_status.active, decider=decider, text=text)
     return Effective(active=machine_exists, decider=Decider.NEVER_RESOLVED, text=text)

@@ -14,7 +14,7 @@ from fivespot.core.decision.observation import NodeView
 from fivespot.core.decision.plain_node import messages
 from fivespot.core.decision.plain_node.closing import awaits_first_answer
 from fivespot.core.decision.plain_node.consent import Refusal, refusal
-from fivespot.core.decision.plain_node.steps import has_taint, is_closed
+from fivespot.core.decision.plain_node.steps import has_closed_taint, is_closed
 from fivespot.core.protocol import keys
 from fivespot.core.tools.explanation import Explanation, verdicts
 from fivespot.core.tools.fleet import Fleet, Machine
@@ -139,7 +139,7 @@ def _would_drain(machine: Machine, explanation: Explanation, node: NodeView | No
     if node is None:
         return True
     # Without any answer of the provider or the agent, a Node stays open only if 5-Spot has opened it.
-    opened_by_us = not has_taint(node) and keys.LENT_SINCE.on(node) is not None
+    opened_by_us = not has_closed_taint(node) and keys.LENT_SINCE.on(node) is not None
     may_stay_open = explanation.target.up or explanation.target.decider is Decider.NEVER_RESOLVED
     return not is_closed(node) and not (opened_by_us and may_stay_open)
 

@@ -149,7 +149,7 @@ class CacheObserver:
         without our label count too, because the host may be in use outside 5-Spot.
         """
         labelled = streams.dependent_stream(machine, Role.INFRASTRUCTURE)
-        unlabelled = streams.plain_stream(machine)
+        unlabelled = streams.unlabelled_stream(machine)
         if labelled is None or unlabelled is None:
             return Absent()
         found: list[Known[DependentView]] = []

@@ -29,7 +29,7 @@ from fivespot.adapters.kube.runtime.election.lease import Record
 from fivespot.adapters.kube.runtime.watch_state import older
 from fivespot.core.errors import InvalidSpec
 
-_NEVER = float("-inf")
+_LONG_AGO = float("-inf")
 _JITTER = 1.2
 """A renewal may be late by this factor of retry_period, and still has to be in time for renew_deadline."""
 
@@ -114,16 +114,16 @@ class Electing:
         self.timing = timing
         self.record: Record | None = None
         self.led = False
-        self.leads_until = _NEVER
+        self.leads_until = _LONG_AGO
         # The latest version seen. It stays when the Lease is deleted, since a candidate may create it again.
         self._newest_version = ""
         # The response to the last request is older than this only after a restore of etcd.
         self._newest_version_at_request = ""
         # If False, the next step is a read.
         self._record_may_be_current = False
-        self._free_at = _NEVER
-        self._next_read_at = _NEVER
-        self._next_write_at = _NEVER
+        self._free_at = _LONG_AGO
+        self._next_read_at = _LONG_AGO
+        self._next_write_at = _LONG_AGO
         # Whether the Lease was seen without us as its holder since the last write was sent.
         self._overtaken = False
 
@@ -207,7 +207,7 @@ class Electing:
 
     def resign(self, now: float) -> Write | None:
         """Stop leading. Return the write that releases the Lease; None if this process does not hold it."""
-        self.leads_until = _NEVER
+        self.leads_until = _LONG_AGO
         if self.record is None or self.record.holder != self.identity:
             return None
         return Write(attrs.evolve(self.record, holder=""), now)
@@ -230,22 +230,22 @@ class Electing:
         """Store a changed Lease. If it is not ours, stop leading, and compute when it may be taken over."""
         self.record = record
         if record.holder == self.identity:
-            self._free_at = _NEVER  # `_NEVER` is before every time, so a write need not wait
+            self._free_at = _LONG_AGO  # `_LONG_AGO` is before every time, so a write need not wait
             return
-        self.leads_until = _NEVER
+        self.leads_until = _LONG_AGO
         self._overtaken = True
-        self._free_at = now + self._takeover_delay(record) if record.holder else _NEVER
+        self._free_at = now + self._takeover_delay(record) if record.holder else _LONG_AGO
 
     def _on_deleted(self, before: Record, now: float) -> None:
         """Handle the deletion of the Lease `before`, and set when this candidate may create it again.
 
-        The last holder may do so at once: `_NEVER` is before every time. Other candidates wait as for a
+        The last holder may do so at once: `_LONG_AGO` is before every time. Other candidates wait as for a
         take-over, because the holder may not know of the deletion, and still leads.
         """
         self.record = None
         # Wait also if the Lease was free when last seen: another candidate may have acquired it since.
         was_not_ours = before.holder != self.identity
-        self._free_at = now + self._takeover_delay(before) if was_not_ours else _NEVER
+        self._free_at = now + self._takeover_delay(before) if was_not_ours else _LONG_AGO
 
     def _takeover_delay(self, record: Record) -> float:
         """Return the seconds for which another holder's Lease must stay unchanged before a take-over."""

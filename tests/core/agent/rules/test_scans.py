@@ -120,7 +120,7 @@ def test_other_hosts_node_changes_no_list_and_no_trigger() -> None:
 def test_closed_node_needs_a_whole_scan_only_for_its_pods() -> None:
     agent = Steps().answer(LENT).scan().answer(CLOSED).scan()
     assert len(agent.take(BeginScan)) == 1
-    assert agent.answer(attrs.evolve(CLOSED, pods=ClosedPods.STOPPABLE)).state.is_armed
+    assert agent.answer(attrs.evolve(CLOSED, pods=ClosedPods.STOPPABLE)).state.request_would_end_pods
 
 
 def test_scan_counts_until_the_next_is_overdue() -> None:
