@@ -1,7 +1,6 @@
 """`5spot-agent owner-first`: its unit runs it to give the owner's processes precedence over pods."""
 
 import functools
-import signal
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -11,6 +10,7 @@ import click
 
 from fivespot.adapters.node.memory import MemoryLimits
 from fivespot.adapters.node.state_files import DAMAGE
+from fivespot.adapters.node.stop_signals import StopSignals
 from fivespot.adapters.node.sysctls import Sysctls
 from fivespot.adapters.node.systemd import notify_ready
 from fivespot.adapters.node.weights import NO_LIMIT, STATE, Weights, in_force
@@ -23,7 +23,6 @@ from fivespot.core.errors import FivespotError
 
 _INTERVAL: Final = 2.0
 """Seconds between two readings of the weights. The kubelet writes its own weight each time that it starts."""
-_STOP: Final = frozenset({signal.SIGTERM, signal.SIGINT, signal.SIGHUP})
 
 
 @click.command("owner-first")
@@ -85,7 +84,7 @@ def command(
     telemetry = Telemetry(as_json=False)
     DAMAGE.write = functools.partial(telemetry.log, "warning")
     # A signal must not interrupt a change.
-    signal.pthread_sigmask(signal.SIG_BLOCK, _STOP)
+    stop_signals = StopSignals()
     try:
         state_dir.mkdir(exist_ok=True)
         weights = Weights(groups, state_dir)
@@ -104,18 +103,11 @@ def command(
                     _report_missing_group(state_dir, pods_cgroup, telemetry)
                 _apply_part("sysctls", sysctls.enforce, telemetry)
             pause_seconds = min(limits.pause, next_round_at - time.monotonic())
-            should_stop = _wait_for_stop_signal(pause_seconds)
+            should_stop = stop_signals.wait(pause_seconds)
         restore_sysctls = functools.partial(sysctls.restore, pods_run=weights.pods_run())
         _restore([weights.restore, limits.restore, restore_sysctls], telemetry)
     except OSError as error:
         raise FivespotError(f"{error.filename}: {error.strerror}; run this as root, on the host") from None
-
-
-def _wait_for_stop_signal(seconds: float) -> bool:
-    """Return whether a signal to stop arrives within this time."""
-    received = signal.sigtimedwait(_STOP, max(seconds, 0))
-    # If the process was stopped and continued after the timeout, CPython returns an undefined siginfo.
-    return received is not None and received.si_signo in _STOP
 
 
 def _apply_memory_limits(limits: MemoryLimits, telemetry: Telemetry) -> None:
