@@ -33,7 +33,8 @@ def is_meant_as_ours(value: Any) -> bool:
 
     In general, only the top-level `kind` and `apiVersion` count, because a chart's values, a JSON patch and
     a tool's settings may name our kinds in nested fields. The whole text counts if the document is no
-    mapping, or has `metadata` or `spec` without being a complete object. A list counts by its items.
+    mapping, or has `metadata` or `spec` without being a complete object. A list counts by those of its
+    items that have `metadata`.
     """
     if isinstance(value, list):
         return any(is_meant_as_ours(item) for item in value if isinstance(item, dict) and "metadata" in item)

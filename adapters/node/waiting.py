@@ -81,8 +81,9 @@ def read_keep(folder: Path) -> Keep | None:
         return None
     if record and not record.node_uid and record.until == unsent_until:
         return record
-    # An agent of 0.4.0 has written the file, so count the keep's length from the time of that write. For
-    # `--cancel`, that agent stores the time of the write as the end, which gives the length 0.
+    # The record is missing or does not match, as when an agent of 0.4.0 has written the file. So count the
+    # keep's length from the time of that write. For `--cancel`, that agent stores the time of the write as
+    # the end, which gives the length 0.
     seconds = round(unsent_until.timestamp() - waiting_path.stat().st_mtime)
     return Keep(unsent_until, max(seconds, 0))
 

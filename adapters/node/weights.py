@@ -103,6 +103,7 @@ class Weights:
         """Set the weights of `parties`, restore those of the others, and return the written values.
 
         A party is the pods or the owner. A flag file tells the agent whether the pods have the low weight.
+        It is not updated if nothing has changed since a call that wrote nothing.
         """
         files = self._read_files()
         slices = self._slices()

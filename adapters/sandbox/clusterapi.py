@@ -62,7 +62,7 @@ class ClusterApi(Worker):
         self._hosts = hosts
         self._provision = provision
         self._remove = remove
-        # When a host has started or stopped, by the Machine's uid and by whether the Machine is deleted.
+        # When a host is due to start or stop, by the Machine's uid and by whether the Machine is deleted.
         self._deadlines: dict[tuple[str, bool], float] = {}
         # For each Machine name, the namespace that has used it first.
         self._first_namespace: dict[str, str] = {}

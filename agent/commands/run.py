@@ -176,7 +176,7 @@ def command(
 
 
 def _install_exit_handlers(*, once: bool) -> None:
-    """Make the process exit when a thread fails, and set its exit status for each signal."""
+    """Make the process exit when a thread fails, and set its exit status for SIGUSR1, SIGTERM and SIGINT."""
     threading.excepthook = _end_process
     # With --once, a signal must not exit with 0: that status means that the machine is requested back.
     if not once:

@@ -108,7 +108,7 @@ def _read_plain_sheet(
     if not has_like and not names_node_column:
         _refuse_sheet_for_cluster_api(sheet)
     filled = filled_columns(sheet.rows)
-    # Drop each `--label` that names no column: `_with_node_labels` copies that label from the Nodes.
+    # Drop each `--label` that names no filled or mapped column: `_with_node_labels` copies it from the Nodes.
     labels = [name for name in (*labels, _ROOM) if name in filled or name in mapped]
     return sheet, _checked_labels(options.pattern, sheet, labels, mapped)
 

@@ -156,7 +156,10 @@ class _Previewer:
 
 
 def _is_machine_or_provider(document: Document) -> bool:
-    """Return whether a document is a machine or a provider, and has a kind, a name and a namespace."""
+    """Return whether a document is a machine or a provider, and has a kind, a name and a namespace.
+
+    `Fleet` reports the documents without a name.
+    """
     body = document.body
     meta = body.get("metadata")
     group, _, _ = str(body.get("apiVersion")).partition("/")
@@ -193,7 +196,7 @@ def _refusal(error: ApiError | KindNotServed) -> str:
         return f"{error.message}; name its manager with --field-manager, or add --force-conflicts"
     if not isinstance(error, Invalid | Forbidden):
         return ""
-    is_from_proxy = not error.reason  # the API server always gives a reason
+    is_from_proxy = not error.reason  # the API server gives a reason with each 403
     # A webhook with side effects refuses every dry run, but may accept the real apply.
     if is_from_proxy or "support dry run" in error.message:
         return ""

@@ -137,7 +137,10 @@ class WorkerLoop:
                 task.cancel()
 
     def _start_workers(self, group: asyncio.TaskGroup, reconcile: Reconcile) -> list[asyncio.Task[None]]:
-        """Start the regular workers of each urgency, and spare ones that help while many workers are busy."""
+        """Start the regular workers of each urgency, and spare ones for the lowest urgency.
+
+        A spare worker helps only while as many workers are busy as that urgency has.
+        """
 
         def start(min_urgency: Urgency, *, min_busy_workers: int) -> asyncio.Task[None]:
             worker = self._run_worker(reconcile, min_urgency, min_busy_workers)

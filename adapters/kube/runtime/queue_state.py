@@ -150,8 +150,8 @@ class Queue(Generic[K]):
         """
         self._add_due_keys(now, at)
         order = _MOST_URGENT_FIRST[: min_urgency + 1]  # down to and including `min_urgency`
-        is_regular_worker = min_urgency is Urgency.ROUTINE and not min_busy_workers
-        if is_regular_worker:
+        is_regular_routine_worker = min_urgency is Urgency.ROUTINE and not min_busy_workers
+        if is_regular_routine_worker:
             self._regular_takes += 1
             if self._regular_takes % FAIR == 0:
                 order = order[::-1]

@@ -131,8 +131,9 @@ class Watching(Generic[V]):
     def listing(self) -> None:
         """Remember our own writes and deletions that the watch has not delivered, before a list is sent.
 
-        The list is requested after these changes, so it is newer than they are. `listed` therefore trusts
-        the list over them without comparing versions, which a restore of etcd may have set back.
+        A consistent list that is requested after these changes includes them all. `listed` therefore trusts
+        the list over them without comparing versions, which a restore of etcd may have set back. Do not call
+        this for a list from the server's cache.
         """
         writes = {key: self._stamps[key] for key in self._ahead}
         self._undelivered_before_list = _Undelivered(

@@ -254,8 +254,8 @@ class Watches:
     ) -> None:
         """Wait until the kind is no longer served, or until discovery finds a better version to watch."""
         while not unserved.is_set():
-            watches_preferred_version = stream.version in (None, resource.version)
-            if watches_preferred_version:
+            watches_wanted_version = stream.version in (None, resource.version)
+            if watches_wanted_version:
                 await unserved.wait()
                 return
             pause = _VERSION_CHECK_SECONDS * JITTER.uniform(0.8, 1.2)

@@ -116,7 +116,7 @@ class WorkQueue(Generic[K]):
         """Wait until no key waits, the workers are stalled, or the queue is closed.
 
         Low-priority work calls this first. The workers are stalled if keys are in progress, and no regular
-        worker has taken a new one for `_STALLED_AFTER` seconds.
+        worker for routine keys has taken a new one for `_STALLED_AFTER` seconds.
         """
         while len(self._queue) and not self._closed:
             now = self._clock.monotonic()

@@ -89,7 +89,8 @@ def alarm_at_suspend(
 def awaits_loan(node: NodeState | None, now: datetime) -> bool:
     """Whether the Node is about to be wanted, or is wanted and only waits for the absence of its owner.
 
-    The wait begins at the first alarm for the loan, and times out `_LOAN_TIMEOUT` after `wake-at`.
+    The wait begins at the first alarm for the loan, and times out `_LOAN_TIMEOUT` after `wake-at`. While the
+    controller asks whether the owner is away, it times out `LEASE` after `wake-at`.
     """
     alarms = loan_alarms(node)
     if node is None or not alarms:

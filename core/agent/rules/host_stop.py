@@ -139,7 +139,10 @@ def _is_lent(state: AgentState) -> bool:
 
 
 def _may_have_pods(state: AgentState) -> bool:
-    """Whether pods may still run: the Node is lent, or the controller reports that its pods are ending."""
+    """Whether pods may still run: the Node is lent, or the controller reports that its pods are ending.
+
+    Only a closed Node reports that they have ended.
+    """
     return _is_lent(state) or (state.node is not None and state.node.pods is ClosedPods.ENDING)
 
 

@@ -63,7 +63,8 @@ def on_config_read(state: AgentState, event: ConfigRead, _clocks: Clocks) -> Ste
 def on_node_read(state: AgentState, _event: NodeRead, clocks: Clocks) -> StepResult:
     """Switch to the Node's program list if that has changed, unless the agent has a file of its own.
 
-    A valid list is stored, so that the agent has it after a boot without a network.
+    A valid list is stored, so that the agent has it after a boot without a network. If a request would end no
+    pod now, also require a full scan once that changes.
     """
     if not state.request_would_end_pods:
         state = _without_scanned_loan(state)

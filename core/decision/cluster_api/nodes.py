@@ -54,7 +54,8 @@ def find_node(machine: MachineView, capi: CapiMachineView | None, nodes: Nodes) 
 
     The lookup by provider id comes first, because the Machine may record a wrong Node name. Then follow that
     name, and the Nodes whose annotations name this machine. `Absent(live=True)` needs no live read to confirm
-    it. That is the result if the Machine refers to no Node; without a Machine, if status refers to none.
+    it. That is the result if the Machine refers to no Node, and no Node names this machine; without a
+    Machine, if status refers to none.
     """
     if capi is None:
         ref = machine.status.node_ref
@@ -166,7 +167,8 @@ def needs_pods(machine: MachineView, node: NodeView) -> bool:
     """Whether the controller has to list the pods of this Node.
 
     It has to for a reclaim or a drain, if the agent asks to end pods, if the host sleeps or is unreachable,
-    and if the Node is left from a loan that has ended.
+    and if the Node is left from a loan that has ended. It does not for a reclaim under the kill switch, or
+    in any other removal without a drain.
     """
     status = machine.status
     shutdown = machine.status.shutdown

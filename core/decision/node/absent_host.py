@@ -89,7 +89,7 @@ def _toleration_end(pod: PodView, since: datetime) -> datetime | None:
     """
     if pod.unreachable_seconds is None or pod.unreachable_seconds > _FOR_EVER:
         return None
-    # For a pod that arrived after the taint, count from its arrival.
+    # For a pod that arrived after the taint and has not started, count from its arrival.
     # Otherwise each replacement pod on this Node would be deleted at once, in a loop.
     start = since if pod.running else max(since, pod.arrived_at or since)
     return later(start, timedelta(seconds=max(pod.unreachable_seconds, 0)))

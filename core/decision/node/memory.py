@@ -30,8 +30,8 @@ def memory_deletions(context: ReconcileContext) -> list[DeletePod]:
     A named pod that the kernel has already killed is deleted, too: it still needs the condition
     DisruptionTarget and the Event.
 
-    A pod that claims a DaemonSet which does not exist is deleted without being named. The agent cannot read
-    DaemonSets, so it believes that claim, and spares the pod.
+    While the agent names pods, an unfinished pod that claims a DaemonSet which does not exist is deleted too.
+    The agent cannot read DaemonSets, so it believes that claim, and spares the pod.
     """
     node = context.joined
     if (

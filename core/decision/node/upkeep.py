@@ -59,7 +59,7 @@ def with_upkeep(context: ReconcileContext, plan: Plan) -> Plan:
         return plan
     awake_actions, wakes = awake_upkeep(context)
     if context.loan_goes_on and context.is_due_back_now:
-        # The owner waits for the host, so only the sleep lock is kept up to date.
+        # The owner waits for the host, so skip the upkeep. At most the sleep lock is renewed.
         return _with_actions(plan, awake_actions, wakes)
     recorded = applied_taints(node.annotations)
     notice = notice_of(context)

@@ -70,8 +70,7 @@ def _waits_while_closed(inputs: _RuleInputs) -> bool:
         return False
     if names.PAUSED in inputs.obs.machine.metadata.annotations and not is_asked(inputs.node, inputs.now):
         return False
-    is_closed = has_closed_taint(inputs.node)
-    return not (inputs.away and is_closed)
+    return not (inputs.away and has_closed_taint(inputs.node))
 
 
 def _cancels_opening(inputs: _RuleInputs) -> bool:

@@ -44,7 +44,8 @@ def with_stored_schedule(
     Return the manifests with the cluster's schedule in its place, and a note that says so. A
     stored TimeBasedSpotSchedule is copied into the output: it may come from an earlier output, and Flux
     deletes an object that its files no longer have. If `--timezone` differs from the stored schedule's, new
-    machines get a schedule of their own, because the stored one could lend them during their day.
+    machines get a schedule of their own, because the stored one could lend them during their day. That is
+    not so with `--schedule`, or if an `updated` machine follows the stored one.
 
     Args:
         wanted: the stock schedule and its machines, in one namespace.

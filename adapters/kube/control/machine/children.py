@@ -308,7 +308,7 @@ class Children:
         """Replace the previous connection once the new one has read the Nodes, or has had 5 s to do so.
 
         The wait keeps the cluster reachable while a token or certificate is renewed. After the wait, the new
-        connection (`child`, from the kubeconfig `text`) is used even if it does not work.
+        connection (`child`, from the kubeconfig `text`) is used even if it does not work: the Secret decides.
         """
         before = entry.child
         if before is not None:

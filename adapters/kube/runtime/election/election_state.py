@@ -230,7 +230,7 @@ class Electing:
         """Store a changed Lease. If it is not ours, stop leading, and compute when it may be taken over."""
         self.record = record
         if record.holder == self.identity:
-            self._free_at = _LONG_AGO  # `_LONG_AGO` is before every time, so a write need not wait
+            self._free_at = _LONG_AGO  # our own Lease needs no take-over delay
             return
         self.leads_until = _LONG_AGO
         self._overtaken = True
@@ -239,8 +239,8 @@ class Electing:
     def _on_deleted(self, before: Record, now: float) -> None:
         """Handle the deletion of the Lease `before`, and set when this candidate may create it again.
 
-        The last holder may do so at once: `_LONG_AGO` is before every time. Other candidates wait as for a
-        take-over, because the holder may not know of the deletion, and still leads.
+        The last holder needs no take-over delay. Other candidates wait as for a take-over, because the
+        holder may not know of the deletion, and still leads.
         """
         self.record = None
         # Wait also if the Lease was free when last seen: another candidate may have acquired it since.
