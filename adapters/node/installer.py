@@ -23,6 +23,7 @@ from fivespot.adapters.node.service import (
     has_network_manager,
 )
 from fivespot.adapters.node.state_files import write_state
+from fivespot.adapters.node.stop_signals import STOP_SIGNALS
 from fivespot.adapters.node.systemd import systemctl
 from fivespot.adapters.node.waiting import write_keep
 from fivespot.adapters.node.weights import STATE
@@ -39,7 +40,6 @@ _NO_PYTHON: Final = 69
 _TRIAL_SECONDS: Final = 120
 """Seconds in which a new archive has to print its version."""
 _MOST_LINES: Final = 5
-_INTERRUPTS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 def install(
@@ -321,7 +321,7 @@ def _interruptible() -> Iterator[None]:
         _ignore_interrupts()
         raise KeyboardInterrupt
 
-    before = {number: signal.getsignal(number) for number in _INTERRUPTS}
+    before = {number: signal.getsignal(number) for number in STOP_SIGNALS}
     try:
         for number, handler in before.items():
             # A signal that is ignored already stays so, such as SIGHUP under nohup.
@@ -335,7 +335,7 @@ def _interruptible() -> Iterator[None]:
 
 def _ignore_interrupts() -> None:
     """Ignore SIGINT, SIGTERM and SIGHUP, so that no signal cuts a rollback or the last steps short."""
-    for number in _INTERRUPTS:
+    for number in STOP_SIGNALS:
         signal.signal(number, signal.SIG_IGN)
 
 

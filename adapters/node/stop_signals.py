@@ -4,7 +4,7 @@ import queue
 import signal
 from typing import Final
 
-_STOP: Final = frozenset({signal.SIGTERM, signal.SIGINT, signal.SIGHUP})
+STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 class StopSignals:
@@ -16,17 +16,17 @@ class StopSignals:
 
     def __init__(self) -> None:
         self._received: queue.SimpleQueue[int] = queue.SimpleQueue()
-        signal.pthread_sigmask(signal.SIG_BLOCK, _STOP)
-        for number in _STOP:
+        signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)
+        for number in STOP_SIGNALS:
             signal.signal(number, lambda received, _frame: self._received.put(received))
 
     def wait(self, seconds: float) -> bool:
         """Return whether one of the signals has arrived since the last call, or arrives within this time."""
-        signal.pthread_sigmask(signal.SIG_UNBLOCK, _STOP)
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, STOP_SIGNALS)
         try:
             self._received.get(timeout=max(seconds, 0))
         except queue.Empty:
             return False
         finally:
-            signal.pthread_sigmask(signal.SIG_BLOCK, _STOP)
+            signal.pthread_sigmask(signal.SIG_BLOCK, STOP_SIGNALS)
         return True

@@ -4,6 +4,7 @@ A plain word names a program, and is not searched in arguments. Otherwise `java`
 """
 
 import re
+from collections.abc import Callable
 from typing import Final
 
 import attrs
@@ -100,3 +101,18 @@ def why_no_name(text: str) -> str:
     if "=" in text:
         return "contains ="
     return "begins with a dash" if text.startswith("-") else ""
+
+
+def covers(wide: Pattern, narrow: Pattern, *, fold_case: Callable[[str], str] = str.casefold) -> bool:
+    """Whether `wide` certainly matches every process that `narrow` matches.
+
+    Both must have the same effect: they are both exceptions, or neither is. If `wide` ignores case, the texts
+    are compared after `fold_case`. Its default is what the agent uses to match a process.
+    """
+    if wide.exception != narrow.exception or wide.in_command_line != narrow.in_command_line:
+        return False
+    if wide.exact and not narrow.exact:
+        return False
+    if wide.ignore_case:
+        return fold_case(wide.text) == fold_case(narrow.text)
+    return wide.text == narrow.text and not narrow.ignore_case

@@ -7,7 +7,7 @@ import attrs
 
 from fivespot.core.agent.config.commands import is_installed_file
 from fivespot.core.agent.config.file import DEFAULT_PATH, AgentConfig, InvalidConfig, Scope, parse
-from fivespot.core.agent.config.patterns import Pattern
+from fivespot.core.agent.config.patterns import covers
 from fivespot.core.agent.install.units import follows_node, options_in
 from fivespot.core.errors import FivespotError
 from fivespot.core.names import AGENT_PROGRAM
@@ -222,16 +222,5 @@ def _uncovered_entries(one: AgentConfig, other: AgentConfig, *, exception: bool)
     return ", ".join(
         pattern.entry
         for pattern in one.patterns
-        if pattern.exception == exception and not any(_covers(wide, pattern) for wide in other.patterns)
+        if pattern.exception == exception and not any(covers(wide, pattern) for wide in other.patterns)
     )
-
-
-def _covers(wide: Pattern, narrow: Pattern) -> bool:
-    """Whether `wide` matches every process that `narrow` matches."""
-    if wide.exception != narrow.exception or wide.in_command_line != narrow.in_command_line:
-        return False
-    if wide.exact and not narrow.exact:
-        return False
-    if wide.ignore_case:
-        return wide.text.casefold() == narrow.text.casefold()
-    return wide.text == narrow.text and not narrow.ignore_case

@@ -7,7 +7,7 @@ import functools
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from fivespot.core.agent.config.patterns import Pattern, read_entry
+from fivespot.core.agent.config.patterns import Pattern, covers, read_entry
 from fivespot.core.api.cores import cores_in
 from fivespot.core.api.machine_spec import DrainTimeout, ReclaimPolicy, ScheduledMachineSpec
 from fivespot.core.decision.owner.next_window import LEAST_GAP
@@ -144,14 +144,5 @@ def _lost_programs(old: tuple[str, ...], new: tuple[str, ...]) -> tuple[Loss, ..
 
 
 def _covers(wide: Pattern, narrow: Pattern) -> bool:
-    """Whether the `killIfCommands` entry `wide` certainly matches all that `narrow` does.
-
-    Both must have the same effect: they are both exceptions, or neither is.
-    """
-    if wide.exception != narrow.exception or wide.in_command_line != narrow.in_command_line:
-        return False
-    if wide.exact and not narrow.exact:
-        return False
-    if wide.ignore_case:
-        return wide.text.lower() == narrow.text.lower()
-    return not narrow.ignore_case and wide.text == narrow.text
+    """Whether the `killIfCommands` entry `wide` certainly matches all that `narrow` does."""
+    return covers(wide, narrow, fold_case=str.lower)
