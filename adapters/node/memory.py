@@ -23,7 +23,7 @@ from fivespot.core.protocol.heartbeat import Heartbeat
 
 _ARCSTATS: Final = "spl/kstat/zfs/arcstats"
 _HOST: Final = ""
-"""Stands for the whole host where the path of a group is expected."""
+"""The value that means the whole host, in place of the path of a control group."""
 
 
 class MemoryLimits:

@@ -143,8 +143,7 @@ class ReconcileContext(ABC):
     def is_due_back_now(self) -> bool:
         """Whether the host must be given back at once, without a drain.
 
-        That is so if the target says so, as for the kill switch, or if a hold is the rule that decides the
-        target.
+        True if the target demands an urgent removal, as the kill switch does, or if a hold decides it.
         """
         return self.target.manner is Manner.NOW or self.target.decider is Decider.RECLAIM
 

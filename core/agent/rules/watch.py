@@ -56,7 +56,7 @@ def presence_now(state: AgentState, clocks: Clocks) -> Presence:
     """Return the owner's presence. After a suspend, or while a read hangs, the owner is not away."""
     presence = state.watch.presence
     checked_at = state.watch.checked_at
-    # After a suspend, the owner may be the one who has woken the host.
+    # The owner may have woken the host from its suspend.
     has_slept = checked_at is not None and clocks.has_slept_since(checked_at)
     return presence.interrupted() if has_slept or hangs(state, clocks) else presence
 
